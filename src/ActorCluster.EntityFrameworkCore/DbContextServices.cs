@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
@@ -63,6 +64,7 @@ public static class DbContextServices
         var age = keepFor ?? TimeSpan.FromDays(7);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
         services.GuardTenants<TContext>();
+        services.ReapTransactions<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
             new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)),
             new(() => ClusterOf(provider), age, TimeOf(provider)),
@@ -214,11 +216,12 @@ public static class DbContextServices
         where TContext : DbContext
     {
         services.GuardTenants<TContext>();
+        services.ReapTransactions<TContext>();
         services.TryAddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         return spaces is null
-            ? services.AddWorkers(host => [.. definitions(host).SelectMany(SetOf(host).WorkersOf)])
+            ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each, InstanceOf(host)))])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);
 
         static ProjectionSet SetOf(IServiceProvider host) => host.GetRequiredKeyedService<ProjectionSet>(typeof(TContext));
@@ -286,6 +289,19 @@ public static class DbContextServices
             options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext))));
     }
 
+    private static void ReapTransactions<TContext>(this IServiceCollection services)
+    {
+        if (services.Any(each => each.ServiceType == typeof(TransactionReaper) && Equals(each.ServiceKey, typeof(TContext))))
+        {
+            return;
+        }
+
+        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
+            new TransactionReaper(DatabaseOf<TContext>(host), InstanceOf(host)!, TimeOf(host), LoggersOf(host)));
+        services.AddWorkers(host =>
+            NewDefaults.Of(host).ExpiresSilence ? [host.GetRequiredKeyedService<TransactionReaper>(typeof(TContext))] : []);
+    }
+
     private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)
         where T : class
     {
@@ -302,9 +318,8 @@ public static class DbContextServices
 
     private static IServiceCollection AddWorkers(this IServiceCollection services, Func<IServiceProvider, Worker[]> create)
     {
-        if (services.All(each => each.ServiceType != typeof(HostedWorkers)))
+        if (Handover.TryAdd<HostedWorkers>(services))
         {
-            services.AddSingleton<HostedWorkers>().AddHostedService(provider => provider.GetRequiredService<HostedWorkers>());
             services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
         }
 
@@ -316,6 +331,9 @@ public static class DbContextServices
 
     private static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>
         provider.GetRequiredKeyedService<RelayedDatabase>(typeof(TContext));
+
+    /// <summary>Null unless the host is a named service.</summary>
+    private static InstanceReporter? InstanceOf(IServiceProvider provider) => provider.GetService<InstanceReporter>();
 
     private static ILoggerFactory LoggersOf(IServiceProvider provider) =>
         provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;

@@ -1,6 +1,8 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Worker;
@@ -13,6 +15,7 @@ using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -26,6 +29,9 @@ namespace ActorCluster.Workflows;
 /// </summary>
 public static class WorkflowServices
 {
+    /// <summary>The name of the health check that is degraded while the cluster refuses the worker, or cannot be reached.</summary>
+    public const string HealthCheck = "actorcluster-workflows";
+
     /// <summary>
     /// Adds a worker and a <see cref="DurableTaskClient"/>. The worker receives only work for its own tasks, in versions up to the one that
     /// <c>UseVersioning</c> declares. When the host stops, it first finishes the activities that it runs.
@@ -48,9 +54,18 @@ public static class WorkflowServices
         }
 
         services.TryAddSingleton<HeldWork>();
-        services.AddHostedService<WorkReporter>();
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
-            (options, channel, host) => options.CallInvoker = InvokerOf(host, worker.Name, channel, host.GetRequiredService<HeldWork>()));
+        services.TryAddSingleton<EarlierWork>();
+        services.TryAddSingleton<WorkerConnection>();
+        services.TryAddSingleton<WorkReporter>();
+        if (Handover.TryAdd<OwnWorker>(services))
+        {
+            services.AddHealthChecks().AddCheck<OwnWorker>(HealthCheck, HealthStatus.Degraded);
+            services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.WrapByDefault);
+        }
+
+        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
+            .Configure<ClusterChannel, HeldWork, WorkerConnection, IServiceProvider>((options, channel, work, connection, host) =>
+                options.CallInvoker = InvokerOf(host, worker.Name, channel, work, connection));
         services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).PostConfigure<ClusterChannel, ILoggerFactory>(
             (options, channel, logs) => HeaderInterceptor.PutSecond(options.Interceptors, channel, logs));
@@ -89,8 +104,10 @@ public static class WorkflowServices
         var builder = new DefaultDurableTaskWorkerBuilder(worker.Name, worker.Services) { BuildTarget = worker.BuildTarget };
         worker.BuildTarget = typeof(WorkerSpaces.Placeholder);
         worker.Services.RemoveAll<HostedWorker>().AddSingleton(new WorkerSpaces(pattern));
-        ServedSpaces.AddJob(
-            worker.Services, host => new("workflow worker", pattern, space => new WorkerJob(builder, space, host)) { IsWorker = true });
+        ServedSpaces.AddJob(worker.Services, host => new("workflow worker", pattern, space => new WorkerJob(builder, space, host))
+        {
+            Part = (PartKind.Worker, OwnWorker.PartName),
+        });
         return worker;
     }
 
@@ -123,7 +140,8 @@ public static class WorkflowServices
 
     /// <summary>
     /// Makes the worker throw a <see cref="System.Text.Json.JsonException"/> at a stored input, result or event whose class seems to have a
-    /// renamed member, as a reader of a topic does. Without this, that member gets its default.
+    /// renamed member, as a reader of a topic does. Without this, that member gets its default. A service with the defaults of 0.10 has
+    /// this check for the workflows that begin with them; this call extends it to earlier ones.
     /// </summary>
     /// <param name="worker">The result of <see cref="AddWorkflows"/>, in a host without its own <see cref="DataConverter"/>.</param>
     public static IDurableTaskWorkerBuilder UseRenameCheck(this IDurableTaskWorkerBuilder worker)
@@ -148,13 +166,20 @@ public static class WorkflowServices
         return client;
     }
 
-    internal static CallInvoker InvokerOf(IServiceProvider services, string worker, ClusterChannel channel, HeldWork work)
+    internal static CallInvoker InvokerOf(
+        IServiceProvider services, string worker, ClusterChannel channel, HeldWork work, WorkerConnection connection)
     {
+        var defaults = NewDefaults.Of(services);
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var canceled = new CanceledTurns(services, worker);
         return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping)
         {
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
+            Connection = connection,
+            Identity = services.GetService<ServiceIdentity>() is { } service
+                ? new(services.GetRequiredService<OwnerClaim>(), service.Instance, defaults.ForWorkflows, service.SilenceTimeoutMs)
+                : null,
+            Earlier = defaults.ChecksRenames ? services.GetRequiredService<EarlierWork>() : null,
         });
     }
 

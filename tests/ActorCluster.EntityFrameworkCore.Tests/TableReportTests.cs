@@ -1,4 +1,5 @@
 using System.Net;
+using ActorCluster.AppTables;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
@@ -54,6 +55,56 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
         await StopAllAsync();
         Assert.Empty(Log.Lines);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_table_without_its_database_shows_its_true_lag_and_fails_also_after_a_restart(bool isNamed)
+    {
+        var service = $"shop-{Guid.NewGuid():N}";
+        await Cluster.Topics.PublishAsync(Topic, [Placed(1)]);
+        var app = await StartAsync(Add);
+        await app.Projections.WaitAsync("sales");
+        await app.UseAsync(db => db.Database.ExecuteSqlRawAsync("""ALTER TABLE "ActorClusterProjections" RENAME TO "Away" """));
+        await WaitForAsync(table => table.State == "failing");
+
+        await Cluster.Topics.PublishAsync(Topic, [Placed(2), Placed(3)]);
+        await Eventually.HoldsAsync("the metric has the lag", () => Known()?.Lag == 2);
+        await StopAllAsync();
+        _node.Replica.TableSharing.Board.Forget(TableSpace.Default, Known()!.Id);
+        app = await StartAsync(Add);
+
+        await WaitForAsync(table => table.State == "failing" && table.Error!.Contains("ActorClusterProjections"));
+        await Eventually.HoldsAsync("a named service warns", () =>
+            !isNamed || WarningsOf(service).Any(text => text.Contains("its table 'sales' cannot use its database")));
+        await app.UseAsync(db => db.Database.ExecuteSqlRawAsync("""ALTER TABLE "Away" RENAME TO "ActorClusterProjections" """));
+        await WaitForAsync(table => table is { State: "following", Position: 3 });
+        Assert.Equal(3, Known()!.Report.Position);
+        await Eventually.HoldsAsync("the warning has ended", () => !WarningsOf(service).Any());
+
+        void Add(IServiceCollection services) =>
+            AddSales(isNamed ? services.AddActorClusterService(service, ReleaseDefaults.V0_10) : services);
+
+        KnownTable? Known() => _node.Replica.KnownTables.SingleOrDefault(table => table.Topic == Topic);
+    }
+
+    [Fact]
+    public async Task A_request_that_ends_during_the_stop_can_still_wait_for_its_rows()
+    {
+        Instance app = null!;
+        var server = new WebServer(async () =>
+        {
+            await Cluster.Topics.PublishAsync(Topic, [Placed(5)]);
+            await app.Projections.WaitAsync("sales");
+        });
+        app = await StartAsync(services => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic).AddHostedService(_ => server));
+
+        await app.Host.StopAsync();
+
+        Assert.Equal(5, await app.UseAsync(db => db.Sales.Select(sales => sales.Total).SingleAsync()));
+    }
+
+    private IEnumerable<string> WarningsOf(string service) => _node.Replica.Status().Warnings.Where(text => text.Contains(service));
 
     private void AddSales(IServiceCollection services) => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic);
 

@@ -1,9 +1,11 @@
 using System.Text.Json.Serialization;
+using ActorCluster.Hosting;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Converters;
 using Microsoft.DurableTask.Entities;
+using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -111,6 +113,64 @@ public sealed class RenameCheckTests : Deployments
     }
 
     [Fact]
+    public async Task With_the_new_defaults_only_instances_that_began_with_them_are_checked()
+    {
+        await StartBeforeRenameAsync(Flow<Bill>);
+        var named = await DeployAsync(Flow<Bill>, WithNewDefaults);
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(7), new StartOrchestrationOptions("b"));
+        await Eventually.HoldsAsync("the second instance has begun", () => Steps == "reserve, reserve");
+        await named.StopAsync();
+        await DeployAsync(Flow<RenamedBill>, WithNewDefaults);
+
+        await Client.RaiseEventAsync("a", "go", true);
+        await Client.RaiseEventAsync("b", "go", true);
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync("a")).RuntimeStatus);
+        await AwaitItemAsync("the turn is blocked", item => item.IsBlocked, "b");
+        Assert.Equal("reserve, reserve, charge 0", Steps);
+    }
+
+    [Fact]
+    public async Task An_activity_has_the_defaults_of_its_instance()
+    {
+        var earlier = await DeployAsync(Charging);
+        await StartAsync("a");
+        await Eventually.HoldsAsync("the first step has run", () => Steps == "reserve");
+        await earlier.StopAsync();
+        await DeployAsync(Charging, WithNewDefaults);
+        await StartAsync("b");
+
+        await Client.RaiseEventAsync("a", "go", true);
+        await Client.RaiseEventAsync("b", "go", true);
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync("a")).RuntimeStatus);
+        Assert.Contains("RenamedBill.Amount", (await EndAsync("b")).FailureDetails?.ErrorMessage, StringComparison.Ordinal);
+
+        static void Charging(DurableTaskRegistry tasks) => tasks.AddActivityFunc<RenamedBill, int>("charge", (_, bill) => bill.Amount)
+            .AddOrchestratorFunc("flow", async context =>
+            {
+                await context.CallActivityAsync("step", "reserve");
+                await context.WaitForExternalEvent<bool>("go");
+                await context.CallActivityAsync("charge", new Bill(context.InstanceId[0]));
+            });
+    }
+
+    [Fact]
+    public async Task The_new_defaults_skip_the_check_under_a_converter_of_the_application()
+    {
+        await DeployAsync(Flow<RenamedBill>, worker =>
+        {
+            WithNewDefaults(worker);
+            worker.Services.AddSingleton<DataConverter>(new JsonDataConverter());
+        });
+        await StartWithBillAsync();
+
+        await Client.RaiseEventAsync("a", "go", true);
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+    }
+
+    [Fact]
     public async Task A_host_with_its_own_converter_does_not_start()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -122,6 +182,9 @@ public sealed class RenameCheckTests : Deployments
 
         Assert.Contains("UseRenameCheck", refusal.Message, StringComparison.Ordinal);
     }
+
+    private static void WithNewDefaults(IDurableTaskWorkerBuilder worker) =>
+        worker.Services.AddActorClusterService("bills", ReleaseDefaults.V0_10);
 
     private static void Flow<TBill>(DurableTaskRegistry tasks)
         where TBill : IBill => tasks.AddOrchestratorFunc<TBill>("flow", async (context, bill) =>

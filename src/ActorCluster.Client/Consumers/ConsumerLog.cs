@@ -32,6 +32,9 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
     public void NotDeclared(string cause) =>
         log.LogDebug("Consumer {Group} of {Topic} follows its group's filter, and declares its own later: {Cause}", group, topic, cause);
 
+    public void NotClaimed(string cause) =>
+        log.LogDebug("Consumer {Group} of {Topic} claims its group for its service later: {Cause}", group, topic, cause);
+
     public void FilterDrops(string problem) =>
         log.LogWarning("Consumer {Group} of {Topic} may miss events: {Problem}", group, topic, problem);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Consumers;
 
@@ -20,7 +21,7 @@ internal sealed class EventDispatcher(
     public int CanceledHandlers => Volatile.Read(ref _canceled);
 
     /// <inheritdoc cref="HandlerRuns.Obstacle"/>
-    public string? Obstacle => _runs.Obstacle;
+    public WorkProblem? Obstacle => _runs.Obstacle;
 
     public ConsumerProgress Progress { get; } = new(time, definition.Options.StallTimeout);
 

@@ -1,4 +1,6 @@
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Consumers;
 
@@ -10,10 +12,10 @@ internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
 
     private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
 
-    private volatile string? _obstacle;
+    private volatile WorkProblem? _obstacle;
 
     /// <summary>Why the cluster could not take the latest commit; null if it could.</summary>
-    public string? Obstacle => _obstacle;
+    public WorkProblem? Obstacle => _obstacle;
 
     /// <param name="received">The event.</param>
     /// <param name="run">Calls a new handler, which adds its effects to the commit.</param>
@@ -111,7 +113,7 @@ internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
             or ErrorCodes.TooManyRequests or ErrorCodes.PermissionDenied)
         {
             // The event is not at fault. Counting these as attempts would turn the whole topic into dead letters.
-            _obstacle = refused.Message;
+            _obstacle = WorkProblem.Of(refused, otherwise: ProblemCause.Work);
             log.Postponed(received, refused);
             await received.ReleaseAsync(PostponeFor, cancellation).ConfigureAwait(false);
         }

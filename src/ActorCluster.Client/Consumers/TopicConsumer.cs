@@ -1,6 +1,9 @@
 using System.Diagnostics;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Client.Consumers;
 
@@ -12,12 +15,13 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 {
     private static readonly Backoff Pauses = new(BatchRules.RetryPause, TimeSpan.FromSeconds(5));
     private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _aborting = new();
     private Task _running = Task.CompletedTask;
     private int _failures;
-    private volatile string? _problem;
+    private volatile WorkProblem? _problem;
     private long _loggedAt;
     private long _deliveries;
     private volatile bool _hasJoined;
@@ -36,7 +40,12 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     public long Deliveries => Interlocked.Read(ref _deliveries);
 
     /// <summary>Why the consumer receives no events; null if it does.</summary>
-    public string? Problem => _problem;
+    public string? Problem => _problem?.Text;
+
+    /// <summary>Null unless the host is a named service, and its cluster is no mock or wrapper.</summary>
+    public GroupOwnership? Ownership { get; } = topics is TopicsClient client && services.GetService<OwnerClaim>() is { } claim
+        ? new(client.Calls, definition, claim, log)
+        : null;
 
     private EventDispatcher Dispatcher { get; init; } = topics is TopicsClient { Calls: var cluster }
         ? new(definition, services, log, cluster.Time, cluster.Skipping)
@@ -87,26 +96,43 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     }
 
     /// <summary>Why the consumer is not healthy; null if it is.</summary>
-    public async Task<string?> CheckAsync(CancellationToken cancellation)
+    public async Task<WorkProblem?> CheckAsync(CancellationToken cancellation)
     {
-        if ((Problem ?? (CanceledHandlers > 0 ? "a canceled handler has not returned" : null)) is { } known)
+        if ((_problem ?? (CanceledHandlers > 0 ? new(ProblemCause.Work, "a canceled handler has not returned") : null)) is { } known)
         {
             return known;
         }
 
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(StatusTimeout);
         try
         {
-            var group = _hasJoined ? await GetGroupAsync(cancellation).ConfigureAwait(false) : null;
-            return group is null ? null : Dispatcher.Progress.StallOf(group, Dispatcher.Obstacle) ?? Filter.ProblemIn(group);
+            var group = _hasJoined ? await GetGroupAsync(timeout.Token).ConfigureAwait(false) : null;
+            return group is null ? null : ProblemIn(group);
         }
         catch (ActorClusterException failure)
         {
-            return failure.Message;
+            return WorkProblem.Of(failure, otherwise: ProblemCause.Work);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new(ProblemCause.Cluster, "the cluster has not reported the group's status in time");
         }
     }
 
     /// <summary>Cancels the handlers without waiting for their callbacks, which may block.</summary>
     public void Abort() => _ = Task.WhenAll(_stopping.CancelAsync(), _aborting.CancelAsync());
+
+    private WorkProblem? ProblemIn(GroupSummary group)
+    {
+        var obstacle = Dispatcher.Obstacle;
+        if (Dispatcher.Progress.StallOf(group, obstacle?.Text) is { } stall)
+        {
+            return new(obstacle?.Cause ?? ProblemCause.Work, stall);
+        }
+
+        return Filter.ProblemIn(group) is { } dropping ? new(ProblemCause.Work, dropping) : null;
+    }
 
     private async Task RunAsync()
     {
@@ -124,7 +150,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
             }
             catch (Exception cause)
             {
-                Report(cause.Message, cause);
+                Report(WorkProblem.Of(cause, otherwise: ProblemCause.Setup), cause);
             }
 
             // Joining again takes back the events of running handlers, so these get the chance to finish first.
@@ -138,6 +164,11 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     /// <summary>A handler that can never work takes no event: it would turn the whole topic into dead letters.</summary>
     private async Task PrepareAsync()
     {
+        if (Ownership is not null && await Ownership.ClaimAsync(_stopping.Token).ConfigureAwait(false) is { } refusal)
+        {
+            throw new NameRefusedException(refusal);
+        }
+
         if (_hasJoined)
         {
             await Filter.DeclareAsync(mayCreate: false, _stopping.Token).ConfigureAwait(false);
@@ -194,14 +225,15 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         using var declared = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         var ended = declared.Token;
         var declaring = Filter.KeepDeclaredAsync(ended);
+        var owning = Ownership?.CancelOnRefusalAsync(declared) ?? Task.CompletedTask;
         try
         {
             while (true)
             {
-                await Slots.WhenFreeAsync().WaitAsync(_stopping.Token).ConfigureAwait(false);
+                await Slots.WhenFreeAsync().WaitAsync(ended).ConfigureAwait(false);
                 _stopping.Token.ThrowIfCancellationRequested();
                 next = events.MoveNextAsync().AsTask();
-                if (!await next.WaitAsync(_stopping.Token).ConfigureAwait(false))
+                if (!await next.WaitAsync(ended).ConfigureAwait(false))
                 {
                     return;
                 }
@@ -212,10 +244,14 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
                 }
             }
         }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested && !_stopping.IsCancellationRequested)
+        {
+            // Another service has taken the group over. The next attempt to join reports that.
+        }
         finally
         {
             await declared.CancelAsync().ConfigureAwait(false);
-            await declaring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(declaring, owning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_stopping.IsCancellationRequested)
             {
                 await Slots.WhenEmptyAsync().ConfigureAwait(false);
@@ -303,7 +339,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         Filter.Answered(generation);
         if (!hasLeader)
         {
-            Report("the cluster has no leader", null);
+            Report(new(ProblemCause.Cluster, "the cluster has no leader"), null);
             return;
         }
 
@@ -316,12 +352,12 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         }
     }
 
-    private void Report(string problem, Exception? cause)
+    private void Report(WorkProblem problem, Exception? cause)
     {
         if (_problem is null || Time.GetElapsedTime(_loggedAt) > RepeatErrorAfter)
         {
             _loggedAt = Time.GetTimestamp();
-            log.CannotReceive(problem, cause);
+            log.CannotReceive(problem.Text, cause);
         }
 
         _problem = problem;

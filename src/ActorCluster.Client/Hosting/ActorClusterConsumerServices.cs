@@ -1,8 +1,10 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Legacy.Consumers;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -75,10 +77,8 @@ public static class ActorClusterConsumerServices
                 $"group '{group}' of topic '{topic}' has two consumers, and each would miss the other's events: use two groups");
         }
 
-        if (others.Count == 0)
+        if (Handover.TryAdd<HostedConsumers>(services))
         {
-            services.AddSingleton<HostedConsumers>();
-            services.AddHostedService(provider => provider.GetRequiredService<HostedConsumers>());
             services.AddHealthChecks().AddCheck<HostedConsumers>(HealthCheck, HealthStatus.Degraded);
         }
 
@@ -96,7 +96,10 @@ public static class ActorClusterConsumerServices
         };
         if (spaces is not null)
         {
-            ServedSpaces.AddJob(services, host => new($"consumer {group} of {topic}", spaces, space => JobOf(definition, space, host)));
+            ServedSpaces.AddJob(services, host => new($"consumer {group} of {topic}", spaces, space => JobOf(definition, space, host))
+            {
+                Part = (PartKind.Handler, $"{group} of {topic}"),
+            });
         }
 
         return services.AddSingleton(definition);

@@ -31,12 +31,15 @@ internal sealed class ClusterHealthCheck(IActorCluster cluster) : IHealthCheck
         using var scope = SpaceScope.Replace(SpaceScope.Current);
         try
         {
-            await cluster.Keys.GetAsync("health", level: null, cancellationToken).ConfigureAwait(false);
+            // Unlike the read of a key, an empty transaction needs no permission, so it is never denied and audited.
+            await (cluster.Keys is KeysClient keys
+                ? keys.ReadNothingAsync(cancellationToken)
+                : cluster.Keys.GetAsync("health", level: null, cancellationToken)).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
         }
         catch (ActorClusterException failure)
         {
-            // A node asks the leader before it denies a permission, so the user needs none for this key.
+            // A node asks the leader before it denies a permission, so a denial shows that the cluster works.
             return failure.Code == ErrorCodes.PermissionDenied
                 ? HealthCheckResult.Healthy()
                 : new HealthCheckResult(context.Registration.FailureStatus, failure.Message);

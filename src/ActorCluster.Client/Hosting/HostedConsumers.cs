@@ -1,4 +1,6 @@
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Messages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -7,17 +9,18 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Client.Hosting;
 
 /// <summary>
-/// Runs a host's consumers. They start after all hosted services and stop before any of them, in whatever order these were registered, so
-/// a handler can use them and the embedded node until it returns.
+/// Runs a host's consumers. They start after all hosted services, in whatever order these were registered, so a handler can use them and
+/// the embedded node. <see cref="Handover"/> decides when they stop.
 /// </summary>
-internal sealed class HostedConsumers : IHostedLifecycleService, IHealthCheck, IDisposable
+internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
-    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
+    private readonly Handover _handover;
 
     public HostedConsumers(IEnumerable<ConsumerDefinition> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
         var cluster = services.GetService<IActorCluster>()
             ?? throw new InvalidOperationException("AddConsumer needs a cluster: call AddActorCluster() or AddActorClusterClient()");
+        _handover = services.GetRequiredService<Handover>();
         var log = loggers.CreateLogger(ConsumerLog.Category);
         var own = definitions.Where(each => each.Spaces is null);
         All = [.. own.Select(each => new TopicConsumer(each, cluster.Topics, services, new(log, each.Topic, each.Group)))];
@@ -32,45 +35,38 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHealthCheck, I
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.WhenAll(All.Select(each => each.StopAsync(cancellationToken)));
+    public Task StoppingAsync(CancellationToken cancellationToken) => _handover.StoppingAsync(this, cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => _handover.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public Task HandOverAsync(CancellationToken hostTimeout) => Task.WhenAll(All.Select(each => each.StopAsync(hostTimeout)));
+
+    public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {
-        var problems = await Task.WhenAll(All.Select(each => ProblemOfAsync(each, cancellationToken))).ConfigureAwait(false);
-        var text = string.Join("; ", problems.OfType<string>());
-        return text.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, text);
+        var claims = All.Select(each => each.Ownership).OfType<GroupOwnership>().Select(each => each.ClaimAsync(cancellation));
+        return (await Task.WhenAll(claims).ConfigureAwait(false)).OfType<string>();
     }
+
+    public async Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation) =>
+        await Task.WhenAll(All.Select(each => CheckAsync(each, cancellation))).ConfigureAwait(false);
+
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        WorkPart.HealthOf(await CheckAsync(cancellationToken).ConfigureAwait(false), context.Registration.FailureStatus);
 
     /// <summary>A host can be disposed of without a stop.</summary>
     public void Dispose() => All.ForEach(consumer => consumer.Abort());
 
-    public static async Task<string?> CheckInTimeAsync(TopicConsumer consumer, CancellationToken cancellation)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(StatusTimeout);
-        try
-        {
-            return await consumer.CheckAsync(timeout.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return "the cluster has not reported the group's status in time";
-        }
-    }
-
-    private static async Task<string?> ProblemOfAsync(TopicConsumer consumer, CancellationToken cancellation)
+    private static async Task<WorkPart> CheckAsync(TopicConsumer consumer, CancellationToken cancellation)
     {
         // The health check may be a part of a tenant's request.
         using var unscoped = SpaceScope.Replace(null);
-        var problem = await CheckInTimeAsync(consumer, cancellation).ConfigureAwait(false);
-        return problem is null ? null : $"{consumer.Definition.Group} of {consumer.Definition.Topic}: {problem}";
+        var problem = await consumer.CheckAsync(cancellation).ConfigureAwait(false);
+        return new(PartKind.Handler, $"{consumer.Definition.Group} of {consumer.Definition.Topic}", problem);
     }
 }

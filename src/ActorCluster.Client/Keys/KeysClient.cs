@@ -75,6 +75,10 @@ public sealed partial class KeysClient : IKeysClient
         return (await WriteAsync("Txn", request, TxnResponse.Parser, cancellationToken).ConfigureAwait(false)).Succeeded;
     }
 
+    /// <summary>A linearizable read of no key, which every user may make.</summary>
+    internal Task ReadNothingAsync(CancellationToken cancellationToken) =>
+        _calls.CallAsync("/etcdserverpb.KV/Txn", new TxnRequest(), TxnResponse.Parser, Repetition.Read, cancellationToken);
+
     internal static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
 
     /// <summary>A client whose keys remember the incarnation of the space from which they were read.</summary>

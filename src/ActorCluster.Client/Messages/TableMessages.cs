@@ -86,6 +86,13 @@ internal sealed record TableAccepted(string Id);
 /// <summary>A table's keys. Its application may use them already, because its lock has the same prefix.</summary>
 internal static class TableKeys
 {
+    private const string StandInPrefix = "0000000000000000";
+
+    /// <summary>A table's ID is in its database. This stands in for it while the application cannot read that.</summary>
+    public static string StandInId(string context, string name) => $"{StandInPrefix}{TableReport.HashOf($"{context}/{name}"):x16}";
+
+    public static bool IsStandIn(string id) => id.StartsWith(StandInPrefix, StringComparison.Ordinal);
+
     public static string OfLock(string id) => $"actorcluster/projections/{id}/";
 
     public static string OfRequests(string id) => $"actorcluster/projections/{id}.";

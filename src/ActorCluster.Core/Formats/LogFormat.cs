@@ -33,7 +33,7 @@ internal static class LogFormat
     /// <summary>Release 0.9: a cancel waits for running activities, and limits follow the running workers.</summary>
     public const int RunningWork = 9;
 
-    /// <summary>Release 0.10.</summary>
+    /// <summary>Release 0.10: services own their names, and a workflow keeps the defaults that it began with.</summary>
     public const int Services = 10;
 
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>

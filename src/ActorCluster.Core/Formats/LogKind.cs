@@ -89,4 +89,6 @@ internal static class LogKind
 
     // Format 10
     public const int AgreeOnServices = 2000;
+    public const int Service = 2001;
+    public const int WorkerDefaults = 2002; // the registration of a worker whose new instances get a release's defaults
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Messages;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
@@ -22,6 +23,8 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
 
     private long CutoffUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds() - (long)keepFor.TotalMilliseconds;
+
+    public override (PartKind Kind, string Name)? Part => (PartKind.Inbox, Database.Name);
 
     protected override async Task WorkAsync(CancellationToken stop)
     {

@@ -9,6 +9,12 @@ internal interface IRunningProjection
     /// <summary>What the last check has found, about two seconds ago at most; null before the first one. It does no I/O.</summary>
     ProjectionStatus? Status { get; }
 
+    /// <summary>A failing status without an identity and a position; null unless the database fails.</summary>
+    ProjectionStatus? StatusWithoutDatabase { get; }
+
+    /// <summary>Updates the status with the topic's end. It needs no database.</summary>
+    Task ReadEndAsync(CancellationToken cancellation);
+
     /// <summary>Reads the status now. It takes no lock and writes nothing. Null if the projection has never run.</summary>
     Task<ProjectionStatus?> CheckAsync(CancellationToken cancellation);
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -34,7 +35,7 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
         }
     }
 
-    public Task<string?> CheckAsync(CancellationToken cancellation) => Task.FromResult(runner.Problem ?? watch.Problem);
+    public Task<WorkProblem?> CheckAsync(CancellationToken cancellation) => Task.FromResult(runner.Problem ?? watch.Problem);
 
     private async Task<bool> FindWorkAsync(CancellationToken cancellation)
     {

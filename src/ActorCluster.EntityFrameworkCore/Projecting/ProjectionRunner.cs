@@ -1,5 +1,7 @@
 using System.Threading.Channels;
 using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
@@ -11,7 +13,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// the rows is in the database, in <see cref="ProjectionTable"/>.
 /// </summary>
 internal sealed class ProjectionRunner(
-    Database database, ProjectionTable table, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
+    Database database, ProjectionTable table, string shownName, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
     : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers)
 {
     /// <summary>A batch of this size suggests that more events are about to come.</summary>
@@ -24,6 +26,9 @@ internal sealed class ProjectionRunner(
 
     /// <summary>While no caller waits, a busy projection collects events for this time, because each commit has a fixed cost.</summary>
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>A free lock is granted much sooner.</summary>
+    private static readonly TimeSpan StandbyAfter = TimeSpan.FromSeconds(5);
 
     private volatile string _state = "has not started";
     private long _batches;
@@ -48,6 +53,13 @@ internal sealed class ProjectionRunner(
     /// <summary>What this instance does, as the cause of a stall.</summary>
     public string State => _state;
 
+    public override (PartKind Kind, string Name)? Part => (PartKind.Table, shownName);
+
+    /// <summary>A runner that stands by has reached its database and the cluster since, so an outage of those is over.</summary>
+    public override WorkProblem? Problem => base.Problem is { Cause: > ProblemCause.Work } && StandsBy ? null : base.Problem;
+
+    private bool StandsBy => !IsOwner && WaitsForLockSince is > 0 and var since && PollingTime.GetElapsedTime(since) >= StandbyAfter;
+
     public override async Task RunAsync(CancellationToken stop)
     {
         table.Local.Runner = this;
@@ -66,14 +78,26 @@ internal sealed class ProjectionRunner(
         WaitsForLockSince = PollingTime.GetTimestamp();
         try
         {
-            await using var held = await cluster.Locks.AcquireAsync(LockHolder.NameOfLock(identity), cancellationToken: stop);
+            var lockName = LockHolder.NameOfLock(identity);
+            await using var held = await cluster.Locks.AcquireAsync(lockName, cancellationToken: stop);
             IsOwner = true;
+            await EndEarlierTransactionsAsync(lockName, stop);
+            TransactionMarks.HeldLock.Value = lockName;
             await OwnAsync(held.Lost, stop);
         }
         finally
         {
             WaitsForLockSince = 0;
             IsOwner = false;
+        }
+    }
+
+    /// <summary>An earlier owner would cancel its transaction itself, unless it is frozen or cut off from the database.</summary>
+    private async Task EndEarlierTransactionsAsync(string lockName, CancellationToken stop)
+    {
+        if (await Database.UseAsync(db => TransactionMarks.EndAsync(db, [lockName], stop)) > 0)
+        {
+            Log.LogWarning("The {Worker} has ended an open transaction of its earlier owner", Name);
         }
     }
 

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
@@ -39,11 +41,11 @@ internal sealed class ProjectionSet(
 
     public List<string> NamesOf(Type type) => [.. all.Where(each => each.Class == type).Select(each => each.WholeName).Distinct()];
 
-    public Worker[] WorkersOf(ProjectionDefinition definition)
+    public Worker[] WorkersOf(ProjectionDefinition definition, InstanceReporter? instance)
     {
-        var runner = new ProjectionRunner(database, Open(definition, space: null), cluster, time, loggers);
+        var runner = new ProjectionRunner(database, Open(definition, space: null), definition.ShownName, cluster, time, loggers);
         var watch = new ProjectionWatch(runner, time, loggers);
-        return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers)];
+        return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers) { Instance = instance }];
     }
 
     public SpaceJobDefinition JobOf(ProjectionDefinition definition)
@@ -51,9 +53,12 @@ internal sealed class ProjectionSet(
         database.Validate();
         return new($"projection '{definition.Name}'", definition.Spaces!, space =>
         {
-            var runner = new ProjectionRunner(database, Open(definition, space.Name), space.Cluster, time, loggers);
+            var runner = new ProjectionRunner(database, Open(definition, space.Name), definition.ShownName, space.Cluster, time, loggers);
             var watch = new ProjectionWatch(runner, time, loggers);
             return new ProjectionJob(runner, watch, new(watch, definition.ShownName, database, space.Cluster, time, loggers));
-        });
+        })
+        {
+            Part = (PartKind.Table, definition.ShownName),
+        };
     }
 }

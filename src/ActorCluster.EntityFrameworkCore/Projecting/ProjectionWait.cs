@@ -222,7 +222,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
     private void RefuseIfStuck(Obstacle obstacle, TimeSpan waited)
     {
         var runner = _local.Runner;
-        var failure = runner?.Problem;
+        var failure = runner?.Problem?.Text;
         if (waited < (failure is null ? table.StuckTimeout : FailureTimeout))
         {
             return;

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
 
@@ -19,14 +21,19 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
     /// <summary>Null while no event waits.</summary>
     private (long Position, long Timestamp)? _waiting;
 
-    public override string? Problem => base.Problem ?? _stall ?? WrongRows;
+    public override WorkProblem? Problem => base.Problem ?? (_stall is { } stall ? new(ProblemCause.Work, stall) : WrongRows);
+
+    public override (PartKind Kind, string Name)? Part => runner.Part;
 
     public bool IsOwner => runner.IsOwner;
 
     public ProjectionStatus? Status =>
         _table.Local.Progress is { } progress && progress.Identity != Guid.Empty ? StatusOf(progress, _table.Local.Parked) : null;
 
-    private string? WrongRows
+    public ProjectionStatus? StatusWithoutDatabase =>
+        Problem?.Cause == ProblemCause.Database ? StatusOf(ProjectionProgress.Start, parked: []) : null;
+
+    private WorkProblem? WrongRows
     {
         get
         {
@@ -37,7 +44,8 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
                 ShareChecked(progress) is { } share ? $"rows may be outdated until a check ends, which has done {share * 100:0} %" : null,
                 progress.Parked > 0 ? $"parked streams: {progress.Parked}{parked}" : null,
             ];
-            return string.Join(", and ", problems.OfType<string>()) is { Length: > 0 } text ? text : null;
+            var text = string.Join(", and ", problems.OfType<string>());
+            return text == "" ? null : new(progress.Parked > 0 ? ProblemCause.Work : ProblemCause.Check, text);
         }
     }
 
@@ -55,9 +63,12 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
     public async Task<ProjectionStatus?> CheckAsync(CancellationToken cancellation)
     {
         var (progress, parked) = await ReadAsync(cancellation);
-        _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, cancellation))?.LastOffset ?? 0;
+        await ReadEndAsync(cancellation);
         return progress.Identity == Guid.Empty ? null : StatusOf(progress, parked);
     }
+
+    public async Task ReadEndAsync(CancellationToken cancellation) =>
+        _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, cancellation))?.LastOffset ?? 0;
 
     public Task RetryParkedAsync(CancellationToken cancellation) => _table.RetryParkedAsync(cancellation);
 
@@ -83,7 +94,7 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
         var (progress, _) = await ReadAsync(stop);
         var position = progress.Position;
         WaitsFor(TheCluster);
-        _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, stop))?.LastOffset ?? 0;
+        await ReadEndAsync(stop);
         if (_waiting?.Position != position || _lastOffset <= position)
         {
             _waiting = _lastOffset > position ? (position, Time.GetTimestamp()) : null;
@@ -115,7 +126,7 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
 
     private ProjectionStatus StatusOf(ProjectionProgress progress, IReadOnlyList<ParkedStream> parked)
     {
-        var error = runner.Problem ?? base.Problem ?? _stall;
+        var error = (runner.Problem ?? base.Problem)?.Text ?? _stall;
         var share = ShareChecked(progress);
         var state = error is not null ? ProjectionState.Failing : share is not null ? ProjectionState.Checking : ProjectionState.Following;
         return new(

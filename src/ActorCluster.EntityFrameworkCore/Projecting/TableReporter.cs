@@ -1,16 +1,19 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
+using static ActorCluster.Client.Messages.InstanceReport;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>
 /// Tells the nodes how a table or projection is doing, and takes their operators' requests. The table works without it, so a cluster
-/// that takes no reports is no problem for the health check: the nodes show the table as silent.
+/// that takes no reports is no problem for the health check: the nodes show the table as silent. A named service's own report carries
+/// this one where the nodes accept that.
 /// </summary>
 /// <param name="projection">The table in one space.</param>
 /// <param name="name">The name that operators see.</param>
@@ -26,20 +29,25 @@ internal sealed class TableReporter(
     private static readonly TimeSpan StartPoll = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Each denial is an audit record.</summary>
-    private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromSeconds(30);
 
     private readonly ClusterCalls? _calls = (cluster as ActorClusterClient)?.Calls;
     private string? _refusal;
     private long? _deniedAt;
 
-    public override string? Problem => null;
+    /// <summary>Null for a table of a served space, and in a host that is no named service.</summary>
+    public InstanceReporter? Instance { get; init; }
+
+    public override CarriedTable? Carried => Status is { } status ? ReportOf(status, StateOf(status)) : null;
+
+    private ProjectionStatus? Status => projection.Status ?? projection.StatusWithoutDatabase;
 
     /// <summary>The table's own workers report a missing database.</summary>
     public override async Task RunAsync(CancellationToken stop)
     {
         while (_calls is not null && !stop.IsCancellationRequested)
         {
-            var status = projection.Status;
+            var status = Status;
             await (status is null ? Task.CompletedTask : WorkAsync(stop));
             var pause = status is null ? StartPoll : Interval;
             await Task.Delay(pause, PollingTime, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -79,22 +87,39 @@ internal sealed class TableReporter(
 
     protected override async Task WorkAsync(CancellationToken stop)
     {
-        if (projection.Status is { } status)
+        // The table's own check stops at its database, and would leave the lag as it was.
+        if (Status?.State == ProjectionState.Failing)
         {
-            var state = status.State switch
-            {
-                ProjectionState.Following => TableState.Following,
-                ProjectionState.Checking => TableState.Checking,
-                _ => TableState.Failing,
-            };
-            await TryAsync(() => SendAsync(status, state, stop), stop);
+            await TryAsync(() => projection.ReadEndAsync(stop), stop);
+        }
+
+        if (Status is not { } status)
+        {
+            return;
+        }
+
+        if (Instance?.Carries(IdOf(status)) != true)
+        {
+            await TryAsync(() => SendAsync(status, StateOf(status), stop), stop);
+        }
+
+        if (status.Identity != Guid.Empty)
+        {
             await TryAsync(() => TakeRequestsAsync(status, stop), stop);
         }
     }
 
-    private static string Cut(string text, int length) => text.Length <= length ? text : $"{text[..(length - 1)]}…";
+    private static TableState StateOf(ProjectionStatus status) => status.State switch
+    {
+        ProjectionState.Following => TableState.Following,
+        ProjectionState.Checking => TableState.Checking,
+        _ => TableState.Failing,
+    };
 
-    private async Task SendAsync(ProjectionStatus status, TableState state, CancellationToken stop)
+    private string IdOf(ProjectionStatus status) =>
+        status.Identity == Guid.Empty ? TableKeys.StandInId(Database.Name, name) : $"{status.Identity:N}";
+
+    private CarriedTable ReportOf(ProjectionStatus status, TableState state)
     {
         var error = _refusal ?? status.Error;
         var listed = status.Parked.Where(stream => stream.Key.Length <= TableReport.MaxNameLength).Take(TableReport.MaxListed);
@@ -109,10 +134,15 @@ internal sealed class TableReporter(
             ParkedHashes = [.. status.Parked.Take(TableReport.MaxParked).Select(stream => TableReport.HashOf(stream.Key))],
             ParkedStreams = [.. listed.Select(stream => new TableParkedStream(stream.Key, Cut(stream.Error, TableReport.MaxErrorLength)))],
         };
+        return new(status.Topic, IdOf(status), report);
+    }
 
-        // A report changes no stored data, so it is repeated as a read is.
-        var path = $"{TopicsClient.PathOf(status.Topic)}/tables/{status.Identity:N}";
-        await _calls!.SendAsync(new ApiRequest(HttpMethod.Put, path, Json.Lenient(report)), Repetition.Read, stop);
+    /// <summary>A report changes no stored data, so it is repeated as a read is.</summary>
+    private Task SendAsync(ProjectionStatus status, TableState state, CancellationToken stop)
+    {
+        var table = ReportOf(status, state);
+        var path = $"{TopicsClient.PathOf(table.Topic)}/tables/{table.Id}";
+        return _calls!.SendAsync(new ApiRequest(HttpMethod.Put, path, Json.Lenient(table.Report)), Repetition.Read, stop);
     }
 
     /// <summary>A request is deleted only after its start, so a crash may repeat it but does not lose it.</summary>
@@ -167,8 +197,9 @@ internal sealed class TableReporter(
         }
         catch (ActorClusterException cause) when (cause.Code == ErrorCodes.PermissionDenied)
         {
+            var level = _deniedAt is null ? LogLevel.Warning : LogLevel.Debug;
             _deniedAt = Time.GetTimestamp();
-            Log.LogWarning("Operators cannot see or rebuild '{Name}': {Reason}", name, cause.Message);
+            Log.Log(level, "Operators cannot see or rebuild '{Name}': {Reason}", name, cause.Message);
         }
         catch (Exception cause)
         {

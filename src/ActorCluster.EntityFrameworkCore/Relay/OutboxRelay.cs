@@ -1,4 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
@@ -33,8 +35,10 @@ internal sealed class OutboxRelay(
     private long? _countedAt;
     private bool _hasIdentity;
 
-    public override string? Problem =>
-        base.Problem ?? (_table.Space is null && metrics.Parked is > 0 and var parked ? $"parked messages: {parked}" : null);
+    public override WorkProblem? Problem => base.Problem
+        ?? (_table.Space is null && metrics.Parked is > 0 and var parked ? new(ProblemCause.Work, $"parked messages: {parked}") : null);
+
+    public override (PartKind Kind, string Name)? Part => (PartKind.Outbox, Database.Name);
 
     private bool IsCountDue => _countedAt is not { } at || PollingTime.GetElapsedTime(at) >= CountInterval;
 
@@ -182,7 +186,7 @@ internal sealed class OutboxRelay(
     {
         WaitsFor(TheDatabase);
         await _table.ParkAsync(row.Id, refusal.Message, stop);
-        _countedAt = 0;
+        _countedAt = null;
         Log.LogError(
             "The {Worker} has parked message {Id} for '{Target}' until you retry or discard it: {Reason}",
             Name, row.Id, row.Target, refusal.Message);

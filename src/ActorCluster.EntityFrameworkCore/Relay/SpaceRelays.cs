@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
 
@@ -19,16 +21,19 @@ internal sealed class SpaceRelays(
     private readonly ILoggerFactory _loggers = loggers;
     private volatile string[] _unserved = [];
 
-    public override string? Problem
+    public override (PartKind Kind, string Name)? Part => first.Part;
+
+    public override WorkProblem? Problem
     {
         get
         {
             var problems = from each in _relays
                            let problem = each.Value.Relay.Problem
                            where problem is not null
-                           select $"{each.Key}: {problem}";
+                           select $"{each.Key}: {problem.Text}";
             var unserved = _unserved.Select(space => $"{space}: its messages wait for an instance that serves it");
-            return base.Problem ?? (string.Join("; ", problems.Concat(unserved).Take(MaxShownProblems)) is [_, ..] text ? text : null);
+            var text = string.Join("; ", problems.Concat(unserved).Take(MaxShownProblems));
+            return base.Problem ?? (text == "" ? null : new(ProblemCause.Work, text));
         }
     }
 

@@ -24,6 +24,7 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
             var transaction = await db.Database.BeginTransactionAsync(cancellation).ConfigureAwait(false);
             await using (transaction.ConfigureAwait(false))
             {
+                await TransactionMarks.AddAsync(db, cancellation).ConfigureAwait(false);
                 if (!await work().ConfigureAwait(false))
                 {
                     return false;

@@ -1,15 +1,32 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Messages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.EntityFrameworkCore.Workers;
 
-/// <summary>Runs a host's workers. They start after all hosted services, such as a node or a migration, and stop before them.</summary>
-internal sealed class HostedWorkers(IEnumerable<Worker[]> groups) : IHostedLifecycleService, IHealthCheck, IDisposable
+/// <summary>
+/// Runs a host's workers. They start after all hosted services, such as a node or a migration. They stop after the host's last requests
+/// and handlers, which may wait for a table.
+/// </summary>
+internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover handover)
+    : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
     private readonly List<Worker> _workers = [.. groups.SelectMany(group => group)];
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
+
+    public bool IsAwaited => true;
+
+    public IEnumerable<CarriedTable> Tables => _workers.Select(worker => worker.Carried).OfType<CarriedTable>();
+
+    private List<WorkPart> Parts =>
+    [
+        .. from worker in _workers
+           where worker.Part is not null
+           select new WorkPart(worker.Part!.Value.Kind, worker.Part.Value.Name, worker.Problem) { Subject = worker.Name },
+    ];
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -30,29 +47,27 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups) : IHostedLifec
         return Task.CompletedTask;
     }
 
-    public async Task StoppingAsync(CancellationToken cancellationToken)
+    public Task StoppingAsync(CancellationToken cancellationToken) => handover.StoppingAsync(this, cancellationToken);
+
+    public async Task HandOverAsync(CancellationToken hostTimeout)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
 
         // A worker that outlasts the host's timeout is abandoned. That is as safe as a crash.
-        await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _running.WaitAsync(hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => handover.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    public Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation) => Task.FromResult<IEnumerable<WorkPart>>(Parts);
+
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = from worker in _workers
-                       let problem = worker.Problem
-                       where problem is not null
-                       select $"{worker.Name}: {problem}";
-        var text = string.Join("; ", problems);
         Dictionary<string, object> data = [];
         _workers.ForEach(worker => worker.Describe(data));
-        return Task.FromResult(
-            text.Length == 0 ? HealthCheckResult.Healthy(data: data) : new(context.Registration.FailureStatus, text, data: data));
+        return Task.FromResult(WorkPart.HealthOf(Parts, context.Registration.FailureStatus, data));
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>

@@ -1,6 +1,8 @@
 using System.Data.Common;
 using System.Diagnostics;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.Extensions.Logging;
 
@@ -34,7 +36,16 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     public Database Database => database;
 
     /// <summary>Null while healthy. A failure expires, because its retry may wait for a lock while another instance works.</summary>
-    public virtual string? Problem => _failure is { } failure && IsRecent(failure) ? failure.Message : Stall;
+    public virtual WorkProblem? Problem => _failure is { } failure && IsRecent(failure) ? failure.Problem : Stall;
+
+    /// <summary>The part of the instance to which this worker belongs; null if the instance's report leaves it out.</summary>
+    public virtual (PartKind Kind, string Name)? Part => null;
+
+    /// <summary>A table's report for its instance to send.</summary>
+    public virtual CarriedTable? Carried => null;
+
+    /// <summary>Whether the work waits until the database exists.</summary>
+    protected virtual bool NeedsDatabase => true;
 
     protected TimeProvider Time => time;
 
@@ -43,8 +54,8 @@ internal abstract class Worker(string name, Database database, TimeProvider time
 
     protected ILogger Log { get; } = loggers.CreateLogger(TelemetryName);
 
-    private string? Stall => _call is { } call && time.GetElapsedTime(call.Timestamp) >= StallTimeout
-        ? $"{call.Target} has not responded for over {StallTimeout.TotalSeconds} s"
+    private WorkProblem? Stall => _call is { } call && time.GetElapsedTime(call.Timestamp) >= StallTimeout
+        ? new(call.Cause, $"{call.Target} has not responded for over {StallTimeout.TotalSeconds} s")
         : null;
 
     /// <exception cref="InvalidOperationException">The host's context cannot serve this worker.</exception>
@@ -59,7 +70,7 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     {
         // The work must not join a trace that was current when the host started.
         Activity.Current = null;
-        var exists = false;
+        var exists = !NeedsDatabase;
         while (!stop.IsCancellationRequested)
         {
             try
@@ -114,17 +125,21 @@ internal abstract class Worker(string name, Database database, TimeProvider time
 
     private void Report(Exception cause)
     {
+        var otherwise = _call?.Cause == ProblemCause.Database ? ProblemCause.Database : ProblemCause.Work;
+        var failure = new Failure(new(WorkProblem.CauseOf(cause, otherwise), ReasonOf(cause)), PollingTime.GetTimestamp());
         _call = null;
-        var failure = new Failure(ReasonOf(cause), PollingTime.GetTimestamp());
         _failure = failure;
-        if (_logged is null || !IsRecent(_logged) || _logged.Message != failure.Message)
+        if (_logged is null || !IsRecent(_logged) || _logged.Problem != failure.Problem)
         {
             _logged = failure;
-            Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, failure.Message);
+            Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, failure.Problem.Text);
         }
     }
 
-    private sealed record Call(string Target, long Timestamp);
+    private sealed record Call(string Target, long Timestamp)
+    {
+        public ProblemCause Cause => Target == TheDatabase ? ProblemCause.Database : ProblemCause.Cluster;
+    }
 
-    private sealed record Failure(string Message, long Timestamp);
+    private sealed record Failure(WorkProblem Problem, long Timestamp);
 }

@@ -46,6 +46,7 @@ internal static class CommandTree
         ["group"] = GroupCommand.Create,
         ["forward"] = TopicSpaceCommands.Forward,
         ["stream"] = StreamCommand.Create,
+        ["service"] = ServiceCommand.Create,
         ["table"] = TableCommand.Create,
         ["saga"] = SagaCommand.Create,
         ["workflow"] = WorkflowCommand.Create,

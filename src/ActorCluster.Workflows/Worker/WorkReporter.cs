@@ -3,7 +3,6 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using State = ActorCluster.Client.Wire.Workers.WorkReport.Types.State;
@@ -16,12 +15,12 @@ internal sealed class WorkerStopOptions
 }
 
 /// <summary>
-/// Reports a worker's running activities to the cluster, cancels those that it no longer wants, and drains the worker before the host
-/// stops any service. It uses real time, because activities do.
+/// Reports a worker's running activities to the cluster, cancels those that it no longer wants, and drains the worker when it must stop.
+/// It uses real time, because activities do.
 /// </summary>
 internal sealed partial class WorkReporter(
     ClusterChannel channel, HeldWork work, IOptions<WorkerStopOptions> options, ILogger<WorkReporter> log)
-    : IHostedLifecycleService, IDisposable
+    : IDisposable
 {
     private const int TicksPerReport = 4;
 
@@ -41,13 +40,9 @@ internal sealed partial class WorkReporter(
     private readonly CancellationTokenSource _stopped = work.Stopped;
     private Task _reporting = Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
-        _reporting = Task.Run(ReportRegularlyAsync, CancellationToken.None);
-        return Task.CompletedTask;
-    }
+    public void Start() => _reporting = Task.Run(ReportRegularlyAsync, CancellationToken.None);
 
-    public async Task StoppingAsync(CancellationToken cancellationToken)
+    public async Task DrainAsync(CancellationToken cancellationToken)
     {
         work.IsStopping = true;
         await ReportBrieflyAsync(State.Stopping).ConfigureAwait(false);
@@ -59,21 +54,15 @@ internal sealed partial class WorkReporter(
             LogUnfinished(log, count);
         }
 
-        await StopAsync(cancellationToken).ConfigureAwait(false);
+        await StopAsync().ConfigureAwait(false);
         await ReportBrieflyAsync(State.Stopped).ConfigureAwait(false);
     }
 
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
         await _reporting.ConfigureAwait(false);
     }
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>A host can be disposed of without a stop. Its activities then fail on disposed services, which must not count.</summary>
     public void Dispose()

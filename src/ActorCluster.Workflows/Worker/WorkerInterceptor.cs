@@ -1,5 +1,8 @@
+using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using P = Microsoft.DurableTask.Protobuf;
@@ -26,6 +29,14 @@ internal sealed class WorkerInterceptor(
 
     public required DeclaredLimits Limits { get; init; }
 
+    public required WorkerConnection Connection { get; init; }
+
+    /// <summary>Null unless the host is a named service.</summary>
+    public WorkerIdentity? Identity { get; init; }
+
+    /// <summary>Null unless the host has the new defaults.</summary>
+    public EarlierWork? Earlier { get; init; }
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -49,12 +60,23 @@ internal sealed class WorkerInterceptor(
             headers.Add(WorkerProtocol.LimitsHeader, declared);
         }
 
+        if (Identity is not null)
+        {
+            // The default encoder writes only ASCII, as a header needs.
+            headers.Add(WorkerProtocol.ServiceHeader, JsonSerializer.Serialize(Identity, JsonSerializerOptions.Web));
+        }
+
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
         var ending = work.Stopped.Token.Register(call.Dispose);
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, canceled, GiveBackAsync) { Values = channel.Values as ClusterDataConverter };
+        object items = new ItemReader(feed, work, canceled, GiveBackAsync)
+        {
+            Values = channel.Values as ClusterDataConverter,
+            Connection = Connection,
+            Earlier = Earlier,
+        };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";
@@ -70,10 +92,25 @@ internal sealed class WorkerInterceptor(
     {
         if (TokenOf(request) is not { } token)
         {
-            return continuation(request, context);
+            return request is Empty ? FrequentCalls.CallOf(GreetAsync()) : continuation(request, context);
         }
 
         return FrequentCalls.CallOf(RespondAsync());
+
+        // The SDK calls Hello before each stream, and a wrong login already fails there.
+        async Task<TResponse> GreetAsync()
+        {
+            try
+            {
+                using var call = continuation(request, context);
+                return await call.ResponseAsync.ConfigureAwait(false);
+            }
+            catch (RpcException failure)
+            {
+                Connection.NoteFailure(failure);
+                throw;
+            }
+        }
 
         async Task<TResponse> RespondAsync()
         {
@@ -104,6 +141,7 @@ internal sealed class WorkerInterceptor(
             {
                 _early?.End(token, response: null);
                 work.Remove(token);
+                Earlier?.Remove(token);
             }
         }
     }
@@ -169,58 +207,5 @@ internal sealed class WorkerInterceptor(
             _ => _hub.AbandonTaskEntityWorkItemAsync(new() { CompletionToken = token }).ResponseAsync,
         };
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
-    private sealed class ItemReader(
-        IAsyncStreamReader<P.WorkItem> items, HeldWork work, CanceledTurns canceled, Func<P.WorkItem, Task> giveBack)
-        : IAsyncStreamReader<P.WorkItem>
-    {
-        /// <summary>Null if the application has its own converter.</summary>
-        public ClusterDataConverter? Values { get; init; }
-
-        public P.WorkItem Current => items.Current;
-
-        public async Task<bool> MoveNext(CancellationToken cancellationToken)
-        {
-            try
-            {
-                return await ReadAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception ended) when (work.Stopped.IsCancellationRequested && ended is RpcException or ObjectDisposedException)
-            {
-                // The SDK would open another stream.
-                await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
-                return false;
-            }
-        }
-
-        private async Task<bool> ReadAsync(CancellationToken cancellationToken)
-        {
-            while (await items.MoveNext(cancellationToken).ConfigureAwait(false))
-            {
-                if (Current.HealthPing is not null)
-                {
-                    work.Stream = Current.CompletionToken;
-                    return true;
-                }
-
-                if (Current.OrchestratorRequest is { } turn)
-                {
-                    Values?.WritesTypedCommits = turn.Properties.ContainsKey(WorkerProtocol.TypedCommits);
-                    canceled.Redirect(turn);
-                }
-
-                if (!work.IsStopping)
-                {
-                    work.Add(Current);
-                    return true;
-                }
-
-                _ = giveBack(Current);
-            }
-
-            return false;
-        }
     }
 }

@@ -13,6 +13,7 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
 {
     private static readonly string[] HeldKinds = ["turns", "activities", "entities"];
 
+    private readonly WorkerConnection _connection = ActivatorUtilities.CreateInstance<WorkerConnection>(services);
     private volatile HeldWork _work = new();
 
     public long Activity => _work.Received;
@@ -30,19 +31,19 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
     {
         using var channel = new ClusterChannel(services, space.Cluster) { Values = services.GetRequiredService<ClusterChannel>().Values };
         var options = services.GetRequiredService<IOptionsFactory<GrpcDurableTaskWorkerOptions>>().Create(builder.Name);
-        options.CallInvoker = WorkflowServices.InvokerOf(services, builder.Name, channel, _work);
+        options.CallInvoker = WorkflowServices.InvokerOf(services, builder.Name, channel, _work, _connection);
         using var worker = (BackgroundService)builder.Build(new WithOptions(services, options));
         using var reporter = ActivatorUtilities.CreateInstance<WorkReporter>(services, channel, _work);
         using var aborting = abort.Register(reporter.Dispose);
         try
         {
-            await reporter.StartAsync(CancellationToken.None).ConfigureAwait(false);
+            reporter.Start();
             await worker.StartAsync(CancellationToken.None).ConfigureAwait(false);
             await worker.ExecuteTask!.WaitAsync(stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            await reporter.StoppingAsync(abort).ConfigureAwait(false);
+            await reporter.DrainAsync(abort).ConfigureAwait(false);
             await worker.StopAsync(abort).ConfigureAwait(false);
         }
         finally
@@ -52,7 +53,7 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
     }
 
     /// <summary>The cluster's status reports workflows that make no progress.</summary>
-    public Task<string?> CheckAsync(CancellationToken cancellation) => Task.FromResult<string?>(null);
+    public Task<WorkProblem?> CheckAsync(CancellationToken cancellation) => Task.FromResult(_connection.Problem);
 
     /// <summary>The host's services, with other gRPC options for the worker.</summary>
     private sealed class WithOptions(IServiceProvider services, GrpcDurableTaskWorkerOptions options)

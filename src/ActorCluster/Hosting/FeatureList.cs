@@ -18,6 +18,7 @@ using ActorCluster.Registers;
 using ActorCluster.Sagas;
 using ActorCluster.Sagas.HttpCalls;
 using ActorCluster.Schedules;
+using ActorCluster.Services;
 using ActorCluster.Serving;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
@@ -50,6 +51,7 @@ internal static class FeatureList
         new SubscriptionsFeature(),
         new CommitsFeature(),
         new AppTablesFeature(),
+        new ServicesFeature(),
         new TimelinesFeature(),
         new ReadModelsFeature(),
         new ActorStoresFeature(),

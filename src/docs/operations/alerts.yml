@@ -94,6 +94,21 @@ groups:
         expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
         annotations:
           summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
+      - alert: ServiceDown
+        expr: max by (service, space) (actorcluster_service_state{state="down"}) > 0
+        for: 15s
+        annotations:
+          summary: "Service {{ $labels.service }} has no working instance: actorcluster service list"
+      - alert: InstanceHasProblem
+        expr: max by (service, space, instance_id, cause) (actorcluster_service_problem) > 0
+        for: 15s
+        annotations:
+          summary: "Instance {{ $labels.instance_id }} has a problem ({{ $labels.cause }}): actorcluster service show {{ $labels.service }}"
+      - alert: InstanceSilent
+        expr: max by (service, space, instance_id) (actorcluster_service_instance_state{state="silent"}) > 0
+        for: 30s
+        annotations:
+          summary: "Instance {{ $labels.instance_id }} of {{ $labels.service }} is silent, and may still hold work"
       - alert: TableStands
         expr: max by (table, space, state) (actorcluster_table_state{state=~"failing|silent"}) > 0
         for: 5m

@@ -4,6 +4,7 @@ using ActorCluster.Hosting;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddActorClusterClient();
+builder.Services.AddActorClusterService("greeter", ReleaseDefaults.V0_10);
 
 var app = builder.Build();
 app.MapGet("/", () => "Open /hello/YOUR-NAME");

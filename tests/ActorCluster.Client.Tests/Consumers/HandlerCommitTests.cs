@@ -137,7 +137,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), next: null, CancellationToken.None);
 
         Assert.Equal(["commit", "release"], node.Calls);
-        Assert.Contains(cause, runs.Obstacle);
+        Assert.Contains(cause, runs.Obstacle?.Text);
     }
 
     /// <summary>A node of an earlier release that refuses commits, and accepts settlements.</summary>

@@ -17,7 +17,7 @@ public sealed class DirectionTests
 
     private static readonly string[][] CoreFeatures =
     [
-        ["Audit", "Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"],
+        ["Audit", "Events", "Services"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"],
         ["Spaces", "Timelines"],
     ];
 
@@ -56,8 +56,9 @@ public sealed class DirectionTests
     private static readonly string[][] Features =
     [
         ["Audit", "Auth", "Breakers", "Keys"],
-        ["ActorStores", "Events", "Sagas"],
-        ["AppTables", "ReadModels", "Workflows"],
+        ["ActorStores", "AppTables", "Events", "Sagas"],
+        ["ReadModels", "Services"],
+        ["Workflows"],
         ["Schedules", "Subscriptions", "Commits", "Timelines"],
     ];
 

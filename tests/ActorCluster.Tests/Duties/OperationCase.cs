@@ -12,6 +12,7 @@ using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Keys;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
+using ActorCluster.Core.Services;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Subscriptions;
@@ -42,6 +43,9 @@ internal enum Adds
 /// <summary>A sample of an operation. None changes anything that another sample, or the node, depends on.</summary>
 internal sealed record OperationCase(Adds Adds, WireOperation Wire)
 {
+    private static Machine.Wire.Operation Of(ServiceOperation operation) =>
+        WireOperations.Of(LogKind.Service, ServiceCoding.Encode(operation).Span);
+
     private static readonly string Large = new('x', 5000);
     private static readonly WorkToken Token = new(1, 1);
     private static readonly MemberName Sender = new("m", null, 1);
@@ -172,6 +176,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new GuardedChange("none", "e", new TerminateWorkflow("none", Large)))),
         new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = Replication.Given.Settings(Replication.Given.N1).Workflows.Limits }))),
         new(Nothing, Of(new ConnectWithLimits([], new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits }))),
+        new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits, Defaults = 10 }))),
         new(Nothing, Of(new ExpireClaims([new(Token, 0)]))),
         new(Nothing, Of(new StopWorker(9, HasStopped: false))),
         new(Nothing, Of(new DisconnectWorker(9, 0))),
@@ -197,6 +202,10 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, SubscriptionKinds.ToWire(new HandOverEvents("in", "g", 1, "name", [new(1, new StartWorkflow("x", "name", null))]))),
         new(Nothing, SubscriptionKinds.ToWire(new HandOverEvents("in", "g", 1, "name", [new(1, null)]))),
         new(Nothing, SubscriptionKinds.ToWire(new DeleteSubscription("in", "g"))),
+        new(Data, Of(new RegisterService(new("default", "s")))),
+        new(Data, Of(new ClaimNames("s", [new(NameKind.Group, "t", "g")], []))),
+        new(Nothing, Of(new ReleaseNames("s"))),
+        new(Nothing, Of(new RetireService(new("default", "s")))),
         new(Data, SpaceKinds.ToWire(new PutForward(Rule))),
         new(Nothing, SpaceKinds.ToWire(new AdvanceForward(Rule, 9))),
         new(Nothing, SpaceKinds.ToWire(new DeleteForward(Rule))),

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Hosting.Spaces;
 
@@ -21,5 +22,5 @@ internal sealed class ConsumerJob(TopicConsumer first) : ISpaceJob
         _consumer = _consumer.Successor();
     }
 
-    public Task<string?> CheckAsync(CancellationToken cancellation) => HostedConsumers.CheckInTimeAsync(_consumer, cancellation);
+    public Task<WorkProblem?> CheckAsync(CancellationToken cancellation) => _consumer.CheckAsync(cancellation);
 }

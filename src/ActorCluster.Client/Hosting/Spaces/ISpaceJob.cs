@@ -1,4 +1,6 @@
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Hosting.Spaces;
 
@@ -18,7 +20,7 @@ internal interface ISpaceJob
     Task RunAsync(CancellationToken stop, CancellationToken abort);
 
     /// <summary>Why the running job is not healthy; null if it is.</summary>
-    Task<string?> CheckAsync(CancellationToken cancellation);
+    Task<WorkProblem?> CheckAsync(CancellationToken cancellation);
 }
 
 /// <summary>A job that runs in each matching space.</summary>
@@ -27,8 +29,11 @@ internal interface ISpaceJob
 /// <param name="Create">Makes the job of one space.</param>
 internal sealed record SpaceJobDefinition(string Name, SpacePattern Spaces, Func<ServedSpace, ISpaceJob> Create)
 {
+    /// <summary>The job in its instance's report.</summary>
+    public required (PartKind Kind, string Name) Part { get; init; }
+
     /// <summary>Whether it is a workflow worker, for whose connection a test clock waits.</summary>
-    public bool IsWorker { get; init; }
+    public bool IsWorker => Part.Kind == PartKind.Worker;
 }
 
 /// <param name="Name">The space.</param>

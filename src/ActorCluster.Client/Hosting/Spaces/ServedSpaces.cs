@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -12,12 +13,11 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Client.Hosting.Spaces;
 
 /// <summary>Follows the cluster's spaces, and keeps a <see cref="SpaceJobRunner"/> for each job of each matching one.</summary>
-internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDisposable
+internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
     public const string HealthCheck = "actorcluster-spaces";
 
     private const int MaxQuestions = 16;
-    private const int MaxShownProblems = 20;
     private const long MinIdleMs = 1000;
     private const long MaxIdleMs = 30_000;
 
@@ -35,10 +35,11 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
     private readonly ActorClusterClient _cluster;
     private readonly ClusterCalls _polls;
     private readonly ILogger _log;
+    private readonly Handover _handover;
     private Task? _following;
     private string _digest = "";
     private bool _hasListedAll;
-    private volatile string? _problem;
+    private volatile WorkProblem? _problem;
 
     public ServedSpaces(IEnumerable<SpaceJobDefinition[]> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
@@ -49,6 +50,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         }
 
         _cluster = cluster;
+        _handover = services.GetRequiredService<Handover>();
         _definitions = [.. definitions.SelectMany(jobs => jobs)];
         _pattern = new(string.Join(',', _definitions.Select(each => $"{each.Spaces}").Distinct()));
         _polls = cluster.Calls.InSpace(null).WithOwnChoice().WithTimeout(PollTimeout);
@@ -73,9 +75,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
 
     public static IServiceCollection AddJobs(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition[]> jobs)
     {
-        if (services.All(service => service.ServiceType != typeof(ServedSpaces)))
+        if (Handover.TryAdd<ServedSpaces>(services))
         {
-            services.AddSingleton<ServedSpaces>().AddHostedService(provider => provider.GetRequiredService<ServedSpaces>());
             services.AddHealthChecks().AddCheck<ServedSpaces>(HealthCheck, HealthStatus.Degraded);
         }
 
@@ -88,10 +89,12 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         return Task.CompletedTask;
     }
 
-    public async Task StoppingAsync(CancellationToken cancellationToken)
+    public Task StoppingAsync(CancellationToken cancellationToken) => _handover.StoppingAsync(this, cancellationToken);
+
+    public async Task HandOverAsync(CancellationToken hostTimeout)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await (_following ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_following ?? Task.CompletedTask).WaitAsync(hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _abort.CancelAsync().ConfigureAwait(false);
     }
 
@@ -99,7 +102,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => _handover.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -110,14 +113,24 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         _stop.Cancel();
     }
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        WorkPart.HealthOf(await CheckAsync(cancellationToken).ConfigureAwait(false), context.Registration.FailureStatus);
+
+    public async Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation)
     {
-        var found = await Task.WhenAll(Runners.Select(runner => runner.CheckAsync(cancellationToken))).ConfigureAwait(false);
-        var problems = found.Prepend(_problem).OfType<string>().ToList();
-        var more = problems.Count > MaxShownProblems ? $"; and {problems.Count - MaxShownProblems} more" : "";
-        return problems.Count == 0
-            ? HealthCheckResult.Healthy()
-            : new(context.Registration.FailureStatus, string.Join("; ", problems.Take(MaxShownProblems)) + more);
+        var found = await Task.WhenAll(Runners.Select(runner => runner.CheckAsync(cancellation))).ConfigureAwait(false);
+        var working = found.Where(part => part.Problem is null).Select(part => (part.Kind, part.Name)).ToHashSet();
+        return
+        [
+            new(PartKind.Spaces, "served spaces", _problem),
+            .. _definitions.Select(each => new WorkPart(each.Part.Kind, each.Part.Name, Problem: null)),
+            .. found.Where(part => part.Problem is not null).Select(AsLocalFault),
+        ];
+
+        // A job that fails in one space still serves the others.
+        WorkPart AsLocalFault(WorkPart part) => part.Problem!.Cause > ProblemCause.Work && working.Contains((part.Kind, part.Name))
+            ? part with { Problem = part.Problem with { Cause = ProblemCause.Work } }
+            : part;
     }
 
     /// <summary>Reads the spaces now, if the host runs. A test clock calls this, so that it need not wait for the next poll.</summary>
@@ -134,7 +147,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
             catch (Exception cause)
             {
                 var hint = cause is ActorClusterException { Code: ErrorCodes.NotFound } ? " (the nodes need release 0.7)" : "";
-                Report(_stop.IsCancellationRequested ? null : $"the spaces cannot be listed: {cause.Message}{hint}");
+                var kind = WorkProblem.CauseOf(cause, otherwise: ProblemCause.Cluster);
+                Report(_stop.IsCancellationRequested ? null : new(kind, $"the spaces cannot be listed: {cause.Message}{hint}"));
                 _polls.MoveOn(_polls.Turn);
             }
 
@@ -168,7 +182,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
             }
 
             var missing = string.Join(", ", _pattern.Names.Except(_tenants.Keys.Select(key => key.Name)));
-            Report(missing.Length == 0 ? null : $"these spaces do not exist, or the user has no permission in them: {missing}");
+            var text = $"these spaces do not exist, or the user has no permission in them: {missing}";
+            Report(missing.Length == 0 ? null : new(ProblemCause.Work, text));
         }
         finally
         {
@@ -212,11 +227,11 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         return tenant;
     }
 
-    private void Report(string? problem)
+    private void Report(WorkProblem? problem)
     {
         if (problem is not null && _problem is null)
         {
-            _log.LogWarning("Not all of the spaces '{Spaces}' are served: {Problem}", _pattern, problem);
+            _log.LogWarning("Not all of the spaces '{Spaces}' are served: {Problem}", _pattern, problem.Text);
         }
 
         _problem = problem;

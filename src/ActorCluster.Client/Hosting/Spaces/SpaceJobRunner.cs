@@ -1,5 +1,8 @@
 using System.Threading.Channels;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Client.Hosting.Spaces;
@@ -23,7 +26,7 @@ internal sealed class SpaceJobRunner(
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private volatile ISpaceJob? _job;
-    private volatile string? _problem;
+    private volatile WorkProblem? _problem;
     private volatile bool _isRunning;
 
     public SpaceJobDefinition Definition => definition;
@@ -74,10 +77,10 @@ internal sealed class SpaceJobRunner(
     }
 
     /// <summary>Leaves a resting space alone, so that health checks do not keep it awake.</summary>
-    public async Task<string?> CheckAsync(CancellationToken cancellation)
+    public async Task<WorkPart> CheckAsync(CancellationToken cancellation)
     {
         var problem = _problem ?? (_isRunning ? await _job!.CheckAsync(cancellation).ConfigureAwait(false) : null);
-        return problem is null ? null : $"{definition.Name} in space {space.Name}: {problem}";
+        return new(definition.Part.Kind, definition.Part.Name, problem) { Subject = $"{definition.Name} in space {space.Name}" };
     }
 
     private async Task<bool> AskAsync(ISpaceJob job, CancellationToken stop)
@@ -138,6 +141,6 @@ internal sealed class SpaceJobRunner(
     {
         var level = _problem is null ? LogLevel.Error : LogLevel.Debug;
         log.Log(level, cause, "The {Job} cannot serve space {Space}, and keeps trying: {Cause}", definition.Name, Space, cause.Message);
-        _problem = cause.Message;
+        _problem = WorkProblem.Of(cause, otherwise: ProblemCause.Work);
     }
 }

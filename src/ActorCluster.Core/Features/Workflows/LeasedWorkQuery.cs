@@ -27,6 +27,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
         }
 
         var empty = new LeasedWork([], HasMore: true) { Unsent = work.Overruns.After(Worker, AfterLease) };
+        var registered = worker.Worker;
         List<LeasedItem> items = [];
         var bytes = 0L;
         foreach (var lease in worker.After(AfterLease))
@@ -38,13 +39,13 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
                 // A long history is read on another thread.
                 return items.Count > 0
                     ? (empty with { Items = items }, null)
-                    : (new DeferredResult(context.Store, rows => (empty with { Items = [Read(rows, lease, instance)] }, null))
+                    : (new DeferredResult(context.Store, rows => (empty with { Items = [Read(rows, lease, instance, registered)] }, null))
                     {
                         IsBrief = true,
                     }, null);
             }
 
-            var item = Read(context.Store, lease, instance);
+            var item = Read(context.Store, lease, instance, registered);
             items.Add(item);
             bytes += item.Kind == WorkKind.Turn ? 0 : item.New.Sum(each => each.Data?.Length ?? 0) + (item.EntityState?.Length ?? 0);
         }
@@ -64,17 +65,18 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
 
     private HistoryMark? KeptOf(Instance instance) => Kept?.PrefixOf(instance.Id, HistoryMark.Of(instance));
 
-    private LeasedItem Read(IStoreReader rows, WorkItem lease, Instance? instance)
+    private LeasedItem Read(IStoreReader rows, WorkItem lease, Instance? instance, Worker worker)
     {
         var id = lease.Key.Id;
         switch (lease.Kind)
         {
             case WorkKind.Turn:
-                return ReadTurn(rows, lease, instance!);
+                return ReadTurn(rows, lease, instance!, worker);
             case WorkKind.Activity:
                 return new(lease.Token, lease.Kind, id, lease.Key.ExecutionId, [rows.Payload(lease.Key.Encode())!])
                 {
-                    NextTurn = instance is null ? null : ReadTurn(rows, lease, instance),
+                    NextTurn = instance is null ? null : ReadTurn(rows, lease, instance, worker),
+                    Defaults = (instance ?? (worker.Defaults == 0 ? null : WorkflowRows.Instance(rows, id)))?.Defaults ?? 0,
                 };
             default:
                 var operations = WorkflowRows.Entity(rows, id)!.MailboxOf(lease.Lane).Peek(rows).Take(lease.Messages);
@@ -85,12 +87,14 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
         }
     }
 
-    private LeasedItem ReadTurn(IStoreReader rows, WorkItem lease, Instance instance)
+    private LeasedItem ReadTurn(IStoreReader rows, WorkItem lease, Instance instance, Worker worker)
     {
         var kept = KeptOf(instance);
 
-        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn.
-        var mayStream = StreamsHistory && (Kept is null || instance.Cancel == CancelStage.None);
+        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn. One with later defaults
+        // than the instance must know which values are the instance's.
+        var defaults = instance.DefaultsOn(worker);
+        var mayStream = StreamsHistory && (Kept is null || instance.Cancel == CancelStage.None) && defaults >= worker.Defaults;
         var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes;
         List<WorkflowEvent> unread = [Turn.StartOf(lease), .. instance.Inbox.Peek(rows).Take(lease.Messages)];
         return new(lease.Token, WorkKind.Turn, instance.Id, instance.ExecutionId, unread)
@@ -99,6 +103,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
             ExtendsKept = kept is not null && !isStreamed,
             History = HistoryMark.Of(instance),
             TraceSpan = instance.TraceSpan,
+            Defaults = defaults,
         };
     }
 }
@@ -121,6 +126,9 @@ internal sealed record LeasedItem(WorkToken Token, WorkKind Kind, string Id, str
     public WorkflowEvent? TraceSpan { get; init; }
 
     public string? EntityState { get; init; }
+
+    /// <inheritdoc cref="Instance.Defaults"/>
+    public int Defaults { get; init; }
 }
 
 internal sealed record LeasedWork(IReadOnlyList<LeasedItem> Items, bool HasMore) : QueryResult

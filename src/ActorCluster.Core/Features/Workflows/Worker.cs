@@ -68,20 +68,26 @@ internal sealed record Worker(long Id, string Node)
     /// <summary>Whether it is finishing its items in order to stop, or its stream has ended in order. It then uses no attempts.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>The <see cref="Rows.Instance.Defaults"/> of the instances whose first turn it runs.</summary>
+    public int Defaults { get; init; }
+
     public bool IsClosed => GraceEndUnixMs != 0;
 
     public bool TakesWork => !IsClosed && !IsStopping;
 
     /// <summary>The row and the operation end before these fields unless one of them is set.</summary>
-    public bool HasOptionalFields => Hub != "" || NewestVersion is not null || IsStopping;
+    public bool HasOptionalFields => Hub != "" || NewestVersion is not null || IsStopping || Defaults != 0;
 
     /// <summary>Reads to the end.</summary>
     public static Worker Read(ref CompactReader reader)
     {
         var worker = ReadFirstFields(ref reader);
-        return reader.IsAtEnd
-            ? worker
-            : worker with { Hub = reader.Text(), NewestVersion = reader.OptionalText(), IsStopping = reader.Flag() };
+        if (!reader.IsAtEnd)
+        {
+            worker = worker with { Hub = reader.Text(), NewestVersion = reader.OptionalText(), IsStopping = reader.Flag() };
+        }
+
+        return reader.IsAtEnd ? worker : worker with { Defaults = (int)reader.Number() };
     }
 
     private static Worker ReadFirstFields(ref CompactReader reader) => new(reader.Number(), reader.Text())
@@ -118,6 +124,11 @@ internal sealed record Worker(long Id, string Node)
             writer.Text(Hub);
             writer.OptionalText(NewestVersion);
             writer.Flag(IsStopping);
+        }
+
+        if (Defaults != 0)
+        {
+            writer.Number(Defaults);
         }
     }
 }

@@ -64,6 +64,7 @@ internal static class WorkflowCoding
     /// <summary>Operations that an earlier release cannot read have a kind of their own, which waits for the members' agreement.</summary>
     public static int KindOf(WorkflowOperation operation) => operation switch
     {
+        ConnectWorker { Worker.Defaults: not 0 } or ConnectWithLimits { Worker.Defaults: not 0 } => LogKind.WorkerDefaults,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
         _ => LogKind.Workflow,

@@ -1,7 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorCluster.Client;
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 using ActorCluster.Runtime;
 using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Terminal;
@@ -13,6 +17,8 @@ internal static class StatusCommand
 {
     private static readonly string[] Columns =
         ["name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot", "release"];
+
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
     public static Command Create()
     {
@@ -29,10 +35,11 @@ internal static class StatusCommand
             var members = new MembersClient(client);
             ClusterMemberStatus[] rows = [.. (await members.GetStatusAsync(cancellation)).Select(WithAdvice)];
             var hasLeader = rows.Any(row => row.Leader.Length > 0);
-            var (tables, tablesProblem) = hasLeader ? await TableCommand.TryListAsync(client, cancellation) : default;
+            var (services, servicesProblem) = hasLeader ? await TryGetAsync<ServiceList>(client, ServiceList.Path, cancellation) : default;
+            var (tables, tablesProblem) = hasLeader ? await TryGetAsync<TableList>(client, TableList.Path, cancellation) : default;
             if (parsed.GetValue(output) == "json")
             {
-                var status = new { members = rows.Select(JsonOf), tables = tables?.Tables };
+                var status = new { members = rows.Select(JsonOf), services = services?.Services, tables = tables?.Tables };
                 Stdio.Out.WriteLine(JsonSerializer.Serialize(status, JsonSerializerOptions.Web));
             }
             else
@@ -42,6 +49,15 @@ internal static class StatusCommand
                 if (client.Space is not (null or "default"))
                 {
                     Stdio.Out.WriteLine($"These figures are the default space's. For {client.Space}, add --watch, or run 'space list'.");
+                }
+
+                if (services is { Services.Count: > 0 })
+                {
+                    ServiceCommand.Print(services, shown: rows.SelectMany(row => row.Warnings));
+                }
+                else if (servicesProblem is not null)
+                {
+                    Stdio.Out.WriteLine($"The services are not shown: {PlainText.OneLine(servicesProblem)}");
                 }
 
                 if (tables is { Tables.Count: > 0 } or { SpacesWithProblems.Count: > 0 })
@@ -63,6 +79,21 @@ internal static class StatusCommand
 
             return hasLeader ? ExitCodes.Ok : ExitCodes.Failed;
         });
+    }
+
+    /// <summary>The status must also work without the lists of applications.</summary>
+    /// <returns>No list if the node is too old for it, or the user may not enter the space. Any other failure is the problem.</returns>
+    private static async Task<(T? List, string? Problem)> TryGetAsync<T>(ClusterCalls client, string path, CancellationToken stop)
+        where T : class
+    {
+        try
+        {
+            return ((await client.WithTimeout(client.Timeout ?? ListTimeout).GetAsync(path, stop)).Read<T>(), null);
+        }
+        catch (ActorClusterException cause)
+        {
+            return (null, cause.Code is ErrorCodes.NotFound or ErrorCodes.PermissionDenied ? null : cause.Message);
+        }
     }
 
     private static ClusterMemberStatus WithAdvice(ClusterMemberStatus row) =>

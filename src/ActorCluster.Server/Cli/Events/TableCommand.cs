@@ -10,7 +10,6 @@ namespace ActorCluster.Server.Cli.Events;
 /// <summary><c>actorcluster table</c>: the tables and projections that applications keep in their own databases.</summary>
 internal static class TableCommand
 {
-    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
     private static readonly Argument<string> Name = new("name") { Description = "The table or projection, or its ID" };
 
     public static Command Create() => new Command("table", "Shows and rebuilds the tables and projections of applications")
@@ -29,20 +28,6 @@ internal static class TableCommand
         Changing(new("retry", "Asks the application to retry the parked streams now"), TableRequest.Retry),
         Changing(new("forget", "Drops the last report and the waiting requests of a table"), request: null),
     }.WithReasons("rebuild", "retry", "forget");
-
-    /// <summary>For <c>status</c>, which must also work without the tables.</summary>
-    /// <returns>No list if the node runs release 0.8, or the user may not enter the space. Any other failure is the problem.</returns>
-    public static async Task<(TableList? List, string? Problem)> TryListAsync(ClusterCalls client, CancellationToken stop)
-    {
-        try
-        {
-            return (await ListAsync(client.WithTimeout(client.Timeout ?? StatusTimeout), stop), null);
-        }
-        catch (ActorClusterException cause)
-        {
-            return (null, cause.Code is ErrorCodes.NotFound or ErrorCodes.PermissionDenied ? null : cause.Message);
-        }
-    }
 
     public static void Print(TableList list)
     {

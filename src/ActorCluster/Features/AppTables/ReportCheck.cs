@@ -1,5 +1,8 @@
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Kv;
 using static ActorCluster.Client.Messages.TableReport;
 
 namespace ActorCluster.AppTables;
@@ -27,6 +30,13 @@ internal static class ReportCheck
             $"a listed stream needs a key of 1 to {MaxNameLength} characters, and its error may have {MaxErrorLength}",
         _ => null,
     };
+
+    /// <summary>The permissions for a report, which the table's own work needs anyway.</summary>
+    public static (KeyAccess Access, KeyRange Keys)[] PermissionsOf(string topic, string id) =>
+        [(KeyAccess.Read, NamedPermissions.Named($"+topics/{topic}")), (KeyAccess.Write, NamedPermissions.AllUnder(TableKeys.OfLock(id)))];
+
+    public static bool MayReport(Grants grants, string topic, string id) =>
+        grants.IsRoot || PermissionsOf(topic, id).All(each => grants.Allow(each.Access, each.Keys));
 
     private static bool IsValid(TableParkedStream? stream) =>
         stream is { Key.Length: > 0 and <= MaxNameLength, Error: null or { Length: <= MaxErrorLength } };

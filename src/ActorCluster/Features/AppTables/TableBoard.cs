@@ -27,6 +27,12 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
     {
         lock (_gate)
         {
+            if (TableKeys.IsStandIn(table.Id) && EntriesOf(table.Space).FirstOrDefault(each => IsNamesake(each, table)) is { } known)
+            {
+                MarkFailing(known, table.Report);
+                return;
+            }
+
             var earlier = _spaces.GetValueOrDefault(table.Space)?.GetValueOrDefault(table.Id);
             if (earlier is { Table.Report.IsOwner: true } && !table.Report.IsOwner && Show(earlier).Age < OwnerCountsFor
                 && table.Report.State != Words.Of(TableState.Idle))
@@ -82,10 +88,24 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
         }
     }
 
+    private static bool IsNamesake(Entry entry, ReportedTable table) => entry.Table.Id != table.Id && entry.Table.Topic == table.Topic
+        && entry.Table.Report.Name == table.Report.Name && entry.Table.Report.Context == table.Report.Context;
+
     /// <summary>A database that was deleted and created again has a new ID.</summary>
     private bool IsReplacedBy(Entry entry, ReportedTable table) =>
         entry.Table.Report.Name == table.Report.Name && entry.Table.Report.Context == table.Report.Context
-        && Show(entry).State == TableState.Silent;
+        && (Show(entry).State == TableState.Silent || TableKeys.IsStandIn(entry.Table.Id));
+
+    /// <summary>An instance that has started without its database knows no position. Another instance may still keep the table.</summary>
+    private void MarkFailing(Entry known, TableReport failure)
+    {
+        if (Show(known).Age >= OwnerCountsFor)
+        {
+            var last = known.Table.Report;
+            var report = failure with { Position = last.Position, ParkedHashes = last.ParkedHashes };
+            Put(new(known.Table with { Report = report }, time.GetTimestamp()));
+        }
+    }
 
     private IEnumerable<Entry> EntriesOf(TableSpace space) => _spaces.GetValueOrDefault(space)?.Values ?? Enumerable.Empty<Entry>();
 

@@ -3,7 +3,6 @@ using ActorCluster.Access;
 using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
-using ActorCluster.Core.Auth;
 using ActorCluster.Http;
 using ActorCluster.Machine;
 using ActorCluster.Routing;
@@ -43,8 +42,10 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
 
     private static void RequireApplication(Caller caller, HttpContext context)
     {
-        caller.Require(KeyAccess.Read, NamedPermissions.Named($"+topics/{context.RouteValue("topic")}"));
-        caller.Require(KeyAccess.Write, NamedPermissions.AllUnder(TableKeys.OfLock(context.RouteValue("table"))));
+        foreach (var (access, keys) in ReportCheck.PermissionsOf(context.RouteValue("topic"), context.RouteValue("table")))
+        {
+            caller.Require(access, keys);
+        }
     }
 
     private static CommandFailedException Refusal(RejectionReason reason, string message) =>
@@ -121,6 +122,11 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
 
     private async Task ChangeAsync(HttpContext context, KnownTable table, Operation change)
     {
+        if (TableKeys.IsStandIn(table.Id))
+        {
+            throw Refusal(RejectionReason.Conflict, $"the application of {table.Report.Name} cannot read its database: repair that first");
+        }
+
         (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), change), context.RequestAborted)).EnsureSuccess();
         await HttpReplies.WriteAsync(context, new TableAccepted(table.Id));
     }

@@ -26,6 +26,7 @@ internal sealed class WorkResponses(WorkflowService service)
     /// <exception cref="CommandFailedException">The token is stale, or the cluster has taken no command for the turn timeout.</exception>
     public async Task RecordAsync(CompleteWork response, int chunk = 0, bool isLast = true)
     {
+        service.NoteCall(response.Token);
         await service.Breakers.CountAsync(response);
         try
         {

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
+using ActorCluster.Services;
 
 namespace ActorCluster.Workflows;
 
@@ -35,6 +36,9 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, IRea
 
     /// <summary>Whether the worker reports the activities that it runs.</summary>
     public bool SendsReports { get; init; }
+
+    /// <summary>That of the worker's instance; null unless it belongs to a named service.</summary>
+    public Silence? Silence { get; init; }
 
     public void Wake() => _wakes.Writer.TryWrite(true);
 

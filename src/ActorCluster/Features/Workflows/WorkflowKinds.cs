@@ -20,6 +20,7 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerLimits, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.WorkerDefaults, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch

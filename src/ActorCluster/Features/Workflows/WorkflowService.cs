@@ -43,6 +43,9 @@ internal sealed class WorkflowService(
     /// <summary>At most a few seconds old; null before the node has a state.</summary>
     public WorkflowCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>A call with a worker's token shows that its instance lives, also if the instance's reports are delayed.</summary>
+    public void NoteCall(WorkToken token) => Sessions.GetValueOrDefault(token.Worker)?.Silence?.Break();
+
     /// <exception cref="CommandFailedException">The operation was refused, or its outcome is unknown.</exception>
     public async Task<WorkflowOutcome> ExecuteAsync(WorkflowOperation operation, CancellationToken cancellation) =>
         CheckPayload(operation) is { } rejection

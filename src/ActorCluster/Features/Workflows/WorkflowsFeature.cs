@@ -3,6 +3,7 @@ using ActorCluster.Breakers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Routing;
+using ActorCluster.Services;
 using ActorCluster.Serving;
 using ActorCluster.Telemetry;
 using ActorCluster.Workflows.Protocol;
@@ -57,7 +58,9 @@ internal sealed class WorkflowsFeature : ServedFeature
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);
 
-    private static TaskHubService HubOf(Replica replica) => new(replica.WorkflowService, replica.View);
+    private static TaskHubService HubOf(Replica replica) => new(
+        replica.WorkflowService, replica.View,
+        headers => NamedWorker.Of(headers, replica.ServiceLog, replica.ServiceBoard, replica.UpkeepTime));
 
     private static InstanceEndpoint InstancesOf(Replica replica) => new(replica.WorkflowService, replica.Gate);
 

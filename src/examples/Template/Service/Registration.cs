@@ -8,9 +8,10 @@ public static class Registration
 {
     public static void AddOrders(this IServiceCollection services, string connectionString)
     {
+        services.AddActorClusterService("orders", ReleaseDefaults.V0_10);   // owns the names below, and reports how it does
         services.AddAggregate<Order>();
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
-        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>()).UseRenameCheck();
+        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>());
         services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
         services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();

@@ -34,7 +34,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
         _bench.Applied += () => service.Sessions.Values.ToList().ForEach(session => session.Wake());
         var capacity = new NodeCapacity(
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
-        _hub = new(service, _bench.View);
+        _hub = new(service, _bench.View, _ => null);
         _instances = new(service, _bench.Gate);
         _responses = new(new(service), new CommitActions(WorkflowCommits.Read, _bench.Gate, _bench, capacity, settings.Requests));
         _workers = new(service, _responses);

@@ -91,6 +91,9 @@ internal sealed class Instance(string id, string name)
     /// <summary>Also true for earlier formats. See <see cref="Format7Instances"/>.</summary>
     public bool IsFromFormat7 { get; set; }
 
+    /// <summary>The minor number of the release whose defaults its execution began with; 0 for those up to 0.9.</summary>
+    public int Defaults { get; set; }
+
     /// <summary>Whether each lease of its first turn gives it the <see cref="Rules.CurrentVersion"/>.</summary>
     public bool TakesCurrentVersion { get; set; }
 
@@ -176,6 +179,7 @@ internal sealed class Instance(string id, string name)
             instance.Flow = FlowClass.Read(ref reader);
             instance.NeedsSlot = reader.Flag();
             instance.HoldsSlot = reader.Flag();
+            instance.Defaults = reader.IsAtEnd ? 0 : (int)reader.Number();
         }
 
         return instance;
@@ -183,6 +187,9 @@ internal sealed class Instance(string id, string name)
 
     /// <summary>The rule for a version that this instance's start or one of its actions has named.</summary>
     public VersionRule RuleOf(string version) => this.EnforcesVersions && version != "" ? VersionRule.Named : VersionRule.Lenient;
+
+    /// <summary>The worker that runs an execution's first turn decides its defaults. A row of format 7 has no place for them.</summary>
+    public int DefaultsOn(Worker worker) => History.Events == 0 && !IsFromFormat7 ? worker.Defaults : Defaults;
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -213,6 +220,11 @@ internal sealed class Instance(string id, string name)
             Flow.Write(writer);
             writer.Flag(NeedsSlot);
             writer.Flag(HoldsSlot);
+        }
+
+        if (Defaults != 0)
+        {
+            writer.Number(Defaults);
         }
 
         return writer.Written;

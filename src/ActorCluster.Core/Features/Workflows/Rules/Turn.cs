@@ -29,13 +29,15 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     public void RecordFitting(WorkItem lease, List<WorkflowEvent> messages, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
-        var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
+        var worker = workflows.Work.FindWorker(lease.Worker)!.Worker;
+        var limits = worker.Limits;
         var parts = new TurnResponse(response, now);
         var end = parts.End;
         var actions = parts.Actions;
         List<WorkflowEvent> read = [StartOf(lease), .. messages.ConvertAll(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         instance.TakesCurrentVersion = false;
+        instance.Defaults = instance.DefaultsOn(worker);
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
         {
             instance.History.Append(store, read);

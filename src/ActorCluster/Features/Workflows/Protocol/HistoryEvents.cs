@@ -51,6 +51,12 @@ internal static class HistoryEvents
                 break;
         }
 
+        if (item.Defaults != 0)
+        {
+            wire.OrchestratorRequest?.Properties[WorkerProtocol.Defaults] = new() { NumberValue = item.Defaults };
+            wire.ActivityRequest?.Tags[WorkerProtocol.Defaults] = $"{item.Defaults}";
+        }
+
         return wire;
     }
 

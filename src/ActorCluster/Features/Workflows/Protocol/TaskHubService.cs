@@ -3,6 +3,7 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -12,7 +13,8 @@ namespace ActorCluster.Workflows.Protocol;
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> and <see cref="InstanceEndpoint"/> serve its frequent methods.
 /// The base class answers the other methods that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(WorkflowService service, NodeView view) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService(WorkflowService service, NodeView view, Func<IHeaderDictionary, NamedWorker?> namedWorkerOf)
+    : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
 
@@ -49,8 +51,14 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view) : P
             : Lists(context).PurgeAsync(request);
 
     public override Task GetWorkItems(
-        P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context) =>
-        LongCalls.RunAsync(context, cancellation => new WorkerStream(service, view, context).SendWorkAsync(request, cancellation));
+        P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context)
+    {
+        var named = namedWorkerOf(context.GetHttpContext().Request.Headers);
+        return LongCalls.RunAsync(
+            context,
+            cancellation => new WorkerStream(service, view, context).SendWorkAsync(request, named, cancellation),
+            cancellation => named?.GuardAsync(cancellation) ?? Task.CompletedTask);
+    }
 
     public override Task StreamInstanceHistory(
         P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> responseStream, ServerCallContext context) =>

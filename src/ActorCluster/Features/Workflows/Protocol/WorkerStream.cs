@@ -26,20 +26,23 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
             : hub;
     }
 
-    public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
+    public async Task SendWorkAsync(P.GetWorkItemsRequest request, NamedWorker? named, CancellationToken cancellation)
     {
         DropWhenUnreachable();
         var headers = call.GetHttpContext().Request.Headers;
         var limits = headers[WorkerProtocol.LimitsHeader].ToString() is { Length: > 0 } declared ? DeclaredLimits.Parse(declared) : [];
+        var worker = named is null ? WorkerOf(request) : await named.AdmitAsync(WorkerOf(request), cancellation);
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
-        var session = new WorkerSession(service, WorkerOf(request), limits, streamsHistory)
+        var session = new WorkerSession(service, worker, limits, streamsHistory)
         {
             Kept = notes?.Kept,
             SendsReports = headers.ContainsKey(WorkerProtocol.ReportsHeader),
+            Silence = named?.Silence,
         };
-        await session.RunAsync(SendAsync, new StreamEnd(call).Judge, cancellation);
+        var end = new StreamEnd(call);
+        await session.RunAsync(SendAsync, () => named is { WasSilent: true } ? new(IsOrderly: false) : end.Judge(), cancellation);
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
         {

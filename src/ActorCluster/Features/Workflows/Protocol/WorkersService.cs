@@ -36,6 +36,7 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         var report = message.Read(WorkReport.Parser);
         var cancellation = call.RequestAborted;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
+        running.ForEach(service.NoteCall);
         if (OperationsOf(report, running) is [_, ..] operations)
         {
             (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();

@@ -63,7 +63,7 @@ export const get = (route, query, options = {}) => send('GET', route, query, opt
 
 export const post = (route, query, body) => send('POST', route, query, { body: typeof body === 'object' ? JSON.stringify(body) : body });
 
-export const remove = route => send('DELETE', route, {}, {});
+export const remove = (route, query = {}) => send('DELETE', route, query, {});
 
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
 

@@ -16,6 +16,7 @@ import { query } from './query.js';
 import { saga } from './saga.js';
 import { sagas } from './sagas.js';
 import { schedule, schedules } from './schedules.js';
+import { services } from './services.js';
 import { spaces } from './spaces.js';
 import { tables } from './tables.js';
 import { stream, topic, topics } from './topics.js';
@@ -27,7 +28,7 @@ export const views = new Map(Object.entries({
   find,
   keys, key,
   topics, topic, stream, groups,
-  tables,
+  services, tables,
   workflows, workflow, workers, entities, entity,
   sagas, saga,
   explain,
@@ -39,4 +40,6 @@ export const views = new Map(Object.entries({
 }));
 
 /** The views that have a tab while they are in use, in order. */
-export const tabs = ['', 'keys', 'topics', 'tables', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit'];
+export const tabs = [
+  '', 'services', 'keys', 'topics', 'tables', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit',
+];

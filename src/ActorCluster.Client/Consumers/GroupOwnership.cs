@@ -1,0 +1,54 @@
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Consumers;
+
+/// <summary>Makes a named service the owner of a consumer's group. A claim that changes nothing writes nothing to the log.</summary>
+internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition definition, OwnerClaim claim, ConsumerLog log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    /// <returns>Why the service may not consume the group; null if it may.</returns>
+    /// <exception cref="ActorClusterException">The cluster cannot tell, or the user may not consume the group.</exception>
+    public async Task<string?> ClaimAsync(CancellationToken cancellation)
+    {
+        var path = $"{TopicsClient.PathOf(definition.Topic, definition.Group)}/owner";
+        try
+        {
+            await calls.SendAsync(new ApiRequest(HttpMethod.Put, path, Json.Lenient(claim)), Repetition.Read, cancellation)
+                .ConfigureAwait(false);
+            return null;
+        }
+        catch (ActorClusterException refused) when (refused.Code == ErrorCodes.Conflict)
+        {
+            return refused.Message;
+        }
+        catch (ActorClusterException unknown) when (unknown.Code == ErrorCodes.NotFound)
+        {
+            // A node of release 0.9 knows no owners.
+            log.NotClaimed(unknown.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Ends the receiving once another service has taken the group over. A claim also replaces one that a restore lost.</summary>
+    public async Task CancelOnRefusalAsync(CancellationTokenSource receiving)
+    {
+        var cancellation = receiving.Token;
+        for (string? refusal = null; refusal is null;)
+        {
+            await Task.Delay(Interval, calls.Clock, cancellation).ConfigureAwait(false);
+            try
+            {
+                refusal = await ClaimAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (ActorClusterException failure)
+            {
+                log.NotClaimed(failure.Message);
+            }
+        }
+
+        await receiving.CancelAsync().ConfigureAwait(false);
+    }
+}

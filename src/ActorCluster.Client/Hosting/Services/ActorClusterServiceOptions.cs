@@ -1,0 +1,70 @@
+using System.Reflection;
+using ActorCluster.Client.Messages;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>The settings of a service that <c>AddActorClusterService</c> declares.</summary>
+public sealed class ActorClusterServiceOptions
+{
+    /// <summary>The version that operators see for this instance. By default it is the entry assembly's informational version.</summary>
+    public string Build { get; set; } =
+        Assembly.GetEntryAssembly()?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+
+    /// <summary>
+    /// With the defaults of 0.10, an instance loses its work when none of its calls have arrived for this time, not counting outages of the
+    /// cluster. From 10 seconds to a day; 30 seconds by default.
+    /// </summary>
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// How long a stopping instance is unready but still takes requests, so that a load balancer can notice; zero by default. It counts
+    /// toward the host's <c>ShutdownTimeout</c>.
+    /// </summary>
+    public TimeSpan UnreadyDelay { get; set; }
+
+    internal List<NameAgreement> Agreements { get; } = [];
+
+    /// <summary>Lets this service serve names that another one owns. Each event or call then goes to either of the two.</summary>
+    /// <param name="with">The other service.</param>
+    /// <param name="names">Groups, workflows, activities and entities. Without any, it shares all names that both have.</param>
+    /// <exception cref="ArgumentException">A name is empty or invalid.</exception>
+    public ActorClusterServiceOptions Share(string with, params string[] names) => Agree(with, isTakeover: false, names);
+
+    /// <summary>Makes this service the owner of names that another one owns. The other service is then refused them.</summary>
+    /// <param name="from">The other service.</param>
+    /// <param name="names">Groups, workflows, activities and entities. Without any, it takes all names that both have.</param>
+    /// <exception cref="ArgumentException">A name is empty or invalid.</exception>
+    public ActorClusterServiceOptions TakeOver(string from, params string[] names) => Agree(from, isTakeover: true, names);
+
+    internal static bool IsNameCharacter(char character) => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_';
+
+    internal static void CheckName(string name)
+    {
+        const int MaxLength = 100;
+        ArgumentNullException.ThrowIfNull(name);
+        if (name.Length is 0 or > MaxLength || !char.IsAsciiLetterOrDigit(name[0]) || !name.All(IsNameCharacter))
+        {
+            throw new ArgumentException(
+                $"service '{name}': a name has 1 to {MaxLength} ASCII letters, digits and . - _, and begins with a letter or digit",
+                nameof(name));
+        }
+    }
+
+    internal void Validate()
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(Build);
+        ArgumentOutOfRangeException.ThrowIfLessThan(SilenceTimeout, TimeSpan.FromMilliseconds(InstanceReport.MinSilenceTimeoutMs));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(SilenceTimeout, TimeSpan.FromMilliseconds(InstanceReport.MaxSilenceTimeoutMs));
+        ArgumentOutOfRangeException.ThrowIfLessThan(UnreadyDelay, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(UnreadyDelay, TimeSpan.FromHours(1));
+    }
+
+    private ActorClusterServiceOptions Agree(string service, bool isTakeover, string[] names)
+    {
+        CheckName(service);
+        ArgumentNullException.ThrowIfNull(names);
+        Array.ForEach(names, name => ArgumentException.ThrowIfNullOrWhiteSpace(name));
+        Agreements.Add(new(service, isTakeover, [.. names]));
+        return this;
+    }
+}

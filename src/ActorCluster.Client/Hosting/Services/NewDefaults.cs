@@ -1,0 +1,29 @@
+using ActorCluster.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorCluster.Client.Hosting.Services;
+
+/// <summary>
+/// The only list of the safer rules that could break a released program. A host gets them by naming a release in
+/// <c>AddActorClusterService</c>. The manual has the same list in guides/services.md.
+/// </summary>
+internal sealed record NewDefaults(ReleaseDefaults Release)
+{
+    private static readonly NewDefaults None = new(ReleaseDefaults.V0_9);
+
+    /// <summary>A worker refuses a stored value whose class seems to have a renamed member.</summary>
+    public bool ChecksRenames => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>A silent instance loses its workflows' items and its open transactions.</summary>
+    public bool ExpiresSilence => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>Handlers and the worker stop after the web server has finished its requests, instead of before.</summary>
+    public bool StopsAfterRequests => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>The number that the cluster stores with each workflow that begins in this host.</summary>
+    public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
+
+    public static NewDefaults Of(IServiceProvider services) => services.GetService<NewDefaults>() ?? None;
+
+    public override string ToString() => $"0.{(int)Release}";
+}

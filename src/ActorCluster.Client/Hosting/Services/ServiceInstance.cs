@@ -1,0 +1,78 @@
+using ActorCluster.Client.Messages;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Client.Hosting.Services;
+
+/// <summary>Takes one instance of a named service through its stages, and is its readiness check.</summary>
+internal sealed class ServiceInstance(
+    ServiceIdentity identity, IEnumerable<IHostedWork> work, InstanceReporter reporter, Handover handover, ILoggerFactory loggers)
+    : IHostedLifecycleService, IHealthCheck
+{
+    /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
+    private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <exception cref="InvalidOperationException">Another service owns one of this service's names.</exception>
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
+        var refusals = await Task.WhenAll(work.Select(each => FindRefusalsAsync(each, cancellationToken))).ConfigureAwait(false);
+        if (string.Join(Environment.NewLine, refusals.SelectMany(each => each)) is { Length: > 0 } message)
+        {
+            throw new InvalidOperationException(message);
+        }
+
+        _log.LogInformation(
+            "This is instance {Instance} of service {Service}, with the defaults of {Defaults}",
+            identity.Instance, identity.Name, identity.Defaults);
+        reporter.Start();
+    }
+
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        var wasReady = reporter.Stage == InstanceStage.Running;
+        reporter.BeginStop();
+        await Task.Delay(wasReady ? identity.Options.UnreadyDelay : TimeSpan.Zero, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await handover.StopAsync(cancellationToken).ConfigureAwait(false);
+        await reporter.StopAsync().ConfigureAwait(false);
+    }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>A problem only degrades the instance: if all instances lose their database, they must still get commands.</summary>
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(reporter.Stage switch
+        {
+            InstanceStage.Running => WorkPart.HealthOf(reporter.Parts, HealthStatus.Degraded),
+            InstanceStage.Starting => new(context.Registration.FailureStatus, "the instance is starting"),
+            _ => new(context.Registration.FailureStatus, "the instance is stopping"),
+        });
+
+    private async Task<IEnumerable<string>> FindRefusalsAsync(IHostedWork part, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ClaimTimeout);
+        try
+        {
+            return await part.FindRefusalsAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception unknown) when (unknown is ActorClusterException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            _log.LogDebug(unknown, "Service {Service} starts before the cluster has confirmed its names", identity.Name);
+            return [];
+        }
+    }
+}

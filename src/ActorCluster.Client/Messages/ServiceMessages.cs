@@ -1,0 +1,127 @@
+namespace ActorCluster.Client.Messages;
+
+internal enum PartKind
+{
+    Handler,
+    Worker,
+    Table,
+    Outbox,
+    Inbox,
+    Spaces,
+}
+
+/// <summary>Why a part of an instance has a problem, from the mildest cause on. It quotes no data, so any caller may see it.</summary>
+internal enum ProblemCause
+{
+    /// <summary>A table checks its rows. That ends without an operator.</summary>
+    Check,
+
+    /// <summary>Some work makes no progress, such as a parked stream. Another instance would probably do no better.</summary>
+    Work,
+
+    /// <summary>From this cause on, the part does no work in this instance.</summary>
+    Setup,
+
+    Cluster,
+    Database,
+    Permission,
+
+    /// <summary>Another service owns one of the part's names.</summary>
+    Name,
+}
+
+internal enum InstanceStage
+{
+    Starting,
+    Running,
+    Stopping,
+    Stopped,
+}
+
+/// <summary>A service's declaration that it shares names with another service, or takes them over.</summary>
+/// <param name="Service">The other service.</param>
+/// <param name="IsTakeover">False if both keep the names.</param>
+/// <param name="Names">Groups, workflows, activities and entities; empty for all.</param>
+internal sealed record NameAgreement(string Service, bool IsTakeover, string[] Names);
+
+/// <summary>Asks for the ownership of a group.</summary>
+/// <param name="Service">The service that consumes the group.</param>
+/// <param name="Agreements">The names that it shares or takes over.</param>
+internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = null);
+
+/// <param name="Service">The service that was meant.</param>
+internal sealed record ServiceAccepted(string Service);
+
+/// <summary>What a service's worker says of itself when it connects.</summary>
+/// <param name="Claim">Applies to all its workflows, activities and entities.</param>
+/// <param name="Instance">The ID in its instance's reports.</param>
+/// <param name="Defaults">The minor number of the release whose defaults new workflows get; 0 for those up to 0.9.</param>
+/// <param name="SilenceTimeoutMs">As in <see cref="InstanceReport"/>.</param>
+internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Defaults, long SilenceTimeoutMs);
+
+/// <summary>A handler, worker, table, outbox or inbox of an instance.</summary>
+/// <param name="Kind">handler, worker, table, outbox, inbox or spaces.</param>
+/// <param name="Name">Tells apart the parts of one kind.</param>
+/// <param name="Cause">check, work, setup, cluster, database, permission or name; null without a problem.</param>
+/// <param name="Problem">The problem in words; null if the caller may not see it.</param>
+internal sealed record PartReport(string Kind, string Name, string? Cause = null, string? Problem = null);
+
+/// <summary>A table's report within its instance's.</summary>
+/// <param name="Topic">The source.</param>
+/// <param name="Id">Tells apart the databases that have a table of this name.</param>
+/// <param name="Report">The report.</param>
+internal sealed record CarriedTable(string Topic, string Id, TableReport Report);
+
+/// <summary>What one instance of a service says of itself.</summary>
+/// <param name="Stage">running, stopping or stopped.</param>
+/// <param name="Build">The application's version.</param>
+/// <param name="Release">The version of its ActorCluster packages.</param>
+/// <param name="Defaults">The release whose defaults it has, such as 0.10.</param>
+/// <param name="Parts">Its background work.</param>
+/// <param name="SilenceTimeoutMs">It loses its work when it has been silent for this time; 0 for never.</param>
+/// <param name="Space">The space of its client; null for its user's default space.</param>
+/// <param name="Tables">The tables of that space. A node takes only those of the default space this way.</param>
+internal sealed record InstanceReport(
+    string Stage, string Build, string Release, string Defaults, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
+    CarriedTable[]? Tables = null)
+{
+    public const int MaxParts = 200;
+    public const int MaxTables = 20;
+    public const int MaxNameLength = 256;
+    public const int MaxProblemLength = 500;
+    public const long MinSilenceTimeoutMs = 10_000;
+    public const long MaxSilenceTimeoutMs = 86_400_000;
+
+    public static string Cut(string text, int length) => text.Length <= length ? text : $"{text[..(length - 1)]}…";
+}
+
+/// <param name="Tables">The IDs of the tables whose reports the node has taken.</param>
+/// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
+internal sealed record InstanceAccepted(string[] Tables, string[] Expired);
+
+/// <summary>An instance as a node knows it.</summary>
+/// <param name="Id">Its machine's name, and a random suffix for each start.</param>
+/// <param name="State">working, degraded, failing, stopping, silent or gone.</param>
+/// <param name="Build">The application's version.</param>
+/// <param name="Release">The version of its ActorCluster packages.</param>
+/// <param name="Defaults">The release whose defaults it has.</param>
+/// <param name="Parts">Its background work, as of its last report.</param>
+/// <param name="ReportAgeMs">The time since that report, without outages of the cluster.</param>
+internal sealed record InstanceReply(
+    string Id, string State, string Build, string Release, string Defaults, IReadOnlyList<PartReport> Parts, long ReportAgeMs);
+
+/// <param name="Name">The service.</param>
+/// <param name="Space">The space of its instances' client.</param>
+/// <param name="State">working, degraded, down, or unknown while a node waits for a report.</param>
+/// <param name="Instances">Those that have reported lately.</param>
+/// <param name="Names">The first names that it owns in the request's space, such as "group 'payments' of topic 'orders'".</param>
+/// <param name="Warnings">Its problems in words.</param>
+internal sealed record ServiceReply(
+    string Name, string Space, string State, IReadOnlyList<InstanceReply> Instances, IReadOnlyList<string> Names,
+    IReadOnlyList<string> Warnings);
+
+/// <param name="Services">Those of the request's space. Root sees those of all spaces in the default space.</param>
+internal sealed record ServiceList(IReadOnlyList<ServiceReply> Services)
+{
+    public const string Path = "/v1/services";
+}

@@ -1,0 +1,25 @@
+using System.Data.Common;
+using ActorCluster.Client.Messages;
+
+namespace ActorCluster.Client.Wire;
+
+/// <summary>Why a host's background work is not healthy.</summary>
+internal sealed record WorkProblem(ProblemCause Cause, string Text)
+{
+    /// <param name="failure">The failure, which may wrap a database's error.</param>
+    /// <param name="otherwise">The cause if neither the cluster nor a database is known to be at fault.</param>
+    public static ProblemCause CauseOf(Exception? failure, ProblemCause otherwise) => failure switch
+    {
+        null => otherwise,
+        ActorClusterException { Code: ErrorCodes.PermissionDenied or ErrorCodes.Unauthenticated } => ProblemCause.Permission,
+        ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown } => ProblemCause.Cluster,
+        NameRefusedException => ProblemCause.Name,
+        DbException => ProblemCause.Database,
+        _ => CauseOf(failure.InnerException, otherwise),
+    };
+
+    public static WorkProblem Of(Exception failure, ProblemCause otherwise) => new(CauseOf(failure, otherwise), failure.Message);
+}
+
+/// <summary>Another service owns a name that this one has asked for. The message names both.</summary>
+internal sealed class NameRefusedException(string message) : InvalidOperationException(message);

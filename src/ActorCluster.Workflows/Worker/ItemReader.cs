@@ -1,0 +1,70 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Canceling;
+using Grpc.Core;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
+internal sealed class ItemReader(
+    IAsyncStreamReader<P.WorkItem> items, HeldWork work, CanceledTurns canceled, Func<P.WorkItem, Task> giveBack)
+    : IAsyncStreamReader<P.WorkItem>
+{
+    /// <summary>Null if the application has its own converter.</summary>
+    public ClusterDataConverter? Values { get; init; }
+
+    public required WorkerConnection Connection { get; init; }
+
+    public EarlierWork? Earlier { get; init; }
+
+    public P.WorkItem Current => items.Current;
+
+    public async Task<bool> MoveNext(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception ended) when (work.Stopped.IsCancellationRequested && ended is RpcException or ObjectDisposedException)
+        {
+            // The SDK would open another stream.
+            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+            return false;
+        }
+        catch (RpcException failure)
+        {
+            Connection.NoteFailure(failure);
+            throw;
+        }
+    }
+
+    private async Task<bool> ReadAsync(CancellationToken cancellationToken)
+    {
+        while (await items.MoveNext(cancellationToken).ConfigureAwait(false))
+        {
+            if (Current.HealthPing is not null)
+            {
+                work.Stream = Current.CompletionToken;
+                Connection.NoteAccepted();
+                return true;
+            }
+
+            if (Current.OrchestratorRequest is { } turn)
+            {
+                Values?.WritesTypedCommits = turn.Properties.ContainsKey(WorkerProtocol.TypedCommits);
+                canceled.Redirect(turn);
+            }
+
+            if (!work.IsStopping)
+            {
+                work.Add(Current);
+                Earlier?.Note(Current);
+                return true;
+            }
+
+            _ = giveBack(Current);
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,87 @@
+using System.Diagnostics;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>Whether the cluster accepts a worker. The SDK reconnects for ever, and tells no other code why. Thread-safe.</summary>
+internal sealed partial class WorkerConnection(ILogger<WorkerConnection> log)
+{
+    /// <summary>Longer than an election or a change of node.</summary>
+    private static readonly TimeSpan OutageShownAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
+
+    private readonly TaskCompletionSource<WorkProblem?> _firstDecision = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private WorkProblem? _failure;
+    private long _failingSince;
+    private long _loggedAt;
+
+    /// <summary>The cluster's first refusal; null if it has accepted the worker first.</summary>
+    public Task<WorkProblem?> FirstDecision => _firstDecision.Task;
+
+    /// <summary>Why the worker gets no work; null if it does.</summary>
+    public WorkProblem? Problem
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var isBrief = _failure?.Cause == ProblemCause.Cluster && Stopwatch.GetElapsedTime(_failingSince) < OutageShownAfter;
+                return isBrief ? null : _failure;
+            }
+        }
+    }
+
+    public void NoteAccepted()
+    {
+        _firstDecision.TrySetResult(null);
+        lock (_gate)
+        {
+            if (_failure is { Cause: not ProblemCause.Cluster })
+            {
+                LogAccepted(log);
+            }
+
+            _failure = null;
+        }
+    }
+
+    public void NoteFailure(RpcException failure)
+    {
+        if (failure.StatusCode == StatusCode.Cancelled)
+        {
+            return;
+        }
+
+        var problem = new WorkProblem(CauseOf(failure.StatusCode), failure.Status.Detail);
+        lock (_gate)
+        {
+            var isNew = _failure?.Cause != problem.Cause;
+            _failingSince = isNew ? Stopwatch.GetTimestamp() : _failingSince;
+            _failure = problem;
+            if (problem.Cause != ProblemCause.Cluster && (isNew || Stopwatch.GetElapsedTime(_loggedAt) > RepeatErrorAfter))
+            {
+                _loggedAt = Stopwatch.GetTimestamp();
+                LogRefused(log, problem.Text);
+                _firstDecision.TrySetResult(problem);
+            }
+        }
+    }
+
+    private static ProblemCause CauseOf(StatusCode code) => code switch
+    {
+        StatusCode.PermissionDenied or StatusCode.Unauthenticated => ProblemCause.Permission,
+        StatusCode.AlreadyExists => ProblemCause.Name,
+        StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.FailedPrecondition => ProblemCause.Setup,
+        _ => ProblemCause.Cluster,
+    };
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The cluster refuses the workflow worker, which keeps trying: {Reason}")]
+    private static partial void LogRefused(ILogger log, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The cluster accepts the workflow worker again")]
+    private static partial void LogAccepted(ILogger log);
+}

@@ -1,0 +1,164 @@
+using ActorCluster.Client.Messages;
+using ActorCluster.Core.Services;
+
+namespace ActorCluster.Services;
+
+/// <summary>
+/// The last report of each instance, and the services that should have one. Reports stay in memory: in the log they would make an idle
+/// cluster grow. Time passes only by <see cref="Pass"/>, so an outage makes no instance silent. Thread-safe.
+/// </summary>
+internal sealed class ServiceBoard(long maxBytes = 32 << 20)
+{
+    /// <summary>How long an instance stays on the board after its timeout.</summary>
+    public const long KeptForMs = 600_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Entry> _instances = [];
+    private readonly Dictionary<string, Silence> _silences = [];
+
+    /// <summary><see cref="KnownService.WithoutWorkMs"/> of each service that is registered or has an instance.</summary>
+    private readonly Dictionary<ServiceId, long> _services = [];
+    private HashSet<ServiceId> _registered = [];
+    private long _bytes;
+
+    public List<KnownService> All
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var instances = _instances.Values.ToLookup(each => each.Instance.Service);
+                return
+                [
+                    .. _services.Select(each => new KnownService(each.Key, Show(instances[each.Key]), each.Value))
+                        .OrderBy(each => each.Id.Space, StringComparer.Ordinal).ThenBy(each => each.Id.Name, StringComparer.Ordinal),
+                ];
+            }
+        }
+    }
+
+    public bool IsRegistered(ServiceId service)
+    {
+        lock (_gate)
+        {
+            return _registered.Contains(service);
+        }
+    }
+
+    public List<KnownInstance> InstancesOf(ServiceId service)
+    {
+        lock (_gate)
+        {
+            return Show(_instances.Values.Where(each => each.Instance.Service == service));
+        }
+    }
+
+    /// <summary>A service that has left the registry is retired, so its silent instances go too.</summary>
+    public void SetRegistered(IEnumerable<ServiceId> services)
+    {
+        lock (_gate)
+        {
+            var earlier = _registered;
+            _registered = [.. services];
+            earlier.ExceptWith(_registered);
+            _instances.Values.Where(each => earlier.Contains(each.Instance.Service)).ToList().ForEach(Remove);
+            _registered.ToList().ForEach(service => _services.TryAdd(service, 0));
+            DropUnusedServices();
+        }
+    }
+
+    /// <summary>Notes a call of an instance. The caller can use the result to note further calls without a lock.</summary>
+    public Silence Hear(string instance, long timeoutMs)
+    {
+        lock (_gate)
+        {
+            _silences.TryAdd(instance, new());
+            var silence = _silences[instance];
+            silence.TimeoutMs = timeoutMs;
+            silence.Break();
+            return silence;
+        }
+    }
+
+    /// <summary>The oldest reports make room for a new one.</summary>
+    public void Add(ReportedInstance instance)
+    {
+        lock (_gate)
+        {
+            if (_instances.GetValueOrDefault(instance.Id) is { } earlier)
+            {
+                Remove(earlier);
+            }
+
+            var entry = new Entry(instance, Hear(instance.Id, instance.Report.SilenceTimeoutMs));
+            if (instance.Report.Stage == Words.Of(InstanceStage.Stopped))
+            {
+                return;
+            }
+
+            _instances[instance.Id] = entry;
+            _bytes += entry.Bytes;
+            _services[instance.Service] = entry.Known.Works ? 0 : _services.GetValueOrDefault(instance.Service);
+            while (_bytes > maxBytes)
+            {
+                Remove(_instances.Values.MaxBy(each => each.AgeMs)!);
+            }
+        }
+    }
+
+    /// <summary>Adds time in which the cluster could hear its clients.</summary>
+    public void Pass(long ms)
+    {
+        lock (_gate)
+        {
+            foreach (var (id, silence) in _silences.ToList())
+            {
+                silence.Add(ms);
+                if (silence.Ms >= silence.TimeoutMs + KeptForMs)
+                {
+                    _silences.Remove(id);
+                }
+            }
+
+            foreach (var entry in _instances.Values.ToList())
+            {
+                entry.AgeMs += ms;
+                if (!_silences.ContainsKey(entry.Instance.Id))
+                {
+                    Remove(entry);
+                }
+            }
+
+            DropUnusedServices();
+            _services.Keys.ToList().ForEach(service => _services[service] += ms);
+        }
+    }
+
+    private static List<KnownInstance> Show(IEnumerable<Entry> entries) =>
+        [.. entries.Select(each => each.Known).OrderBy(each => each.Id, StringComparer.Ordinal)];
+
+    private void DropUnusedServices()
+    {
+        var unused = _services.Keys.Except(_registered).Except(_instances.Values.Select(each => each.Instance.Service));
+        unused.ToList().ForEach(service => _services.Remove(service));
+    }
+
+    private void Remove(Entry entry)
+    {
+        _instances.Remove(entry.Instance.Id);
+        _bytes -= entry.Bytes;
+    }
+
+    private sealed record Entry(ReportedInstance Instance, Silence Silence)
+    {
+        private const int OverheadBytes = 2048;
+        private const int PartOverheadBytes = 200;
+
+        public long AgeMs { get; set; }
+
+        public KnownInstance Known => new(Instance.Id, Instance.Report, AgeMs, Silence.HasExpired);
+
+        public long Bytes => OverheadBytes
+            + Instance.Report.Parts.Sum(part => PartOverheadBytes + (sizeof(char) * (part.Name.Length + (part.Problem?.Length ?? 0))));
+    }
+}

@@ -1,0 +1,21 @@
+using ActorCluster.Core.Audit;
+using ActorCluster.Core.Formats;
+using ActorCluster.Core.Services;
+using static ActorCluster.Operations.OperationCost;
+
+namespace ActorCluster.Services;
+
+/// <summary>The registry of services, and the owners of names. One kind carries all their operations.</summary>
+internal sealed class ServiceKinds : IOperationSet
+{
+    public IEnumerable<DeclaredKind> Kinds => [new HandCodedKind<ServiceOperation>(LogKind.Service, ServiceCoding.Decode, CostOf)];
+
+    public AuditedChange? Describe(Core.Operation operation) => null;
+
+    private static OperationCost CostOf(ServiceOperation operation) => operation switch
+    {
+        RegisterService or ClaimNames => Setup,
+        RetireService or ReleaseNames => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
+}

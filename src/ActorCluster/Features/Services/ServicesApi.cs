@@ -1,0 +1,97 @@
+using ActorCluster.Access;
+using ActorCluster.Client.Messages;
+using ActorCluster.Core;
+using ActorCluster.Core.Services;
+using ActorCluster.Http;
+using ActorCluster.Machine;
+using ActorCluster.Routing;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Routing.AccessRule;
+
+namespace ActorCluster.Services;
+
+/// <summary>The routes of one space's services.</summary>
+/// <param name="space">The space's name.</param>
+/// <param name="own">The space's log, which has the owners of its names.</param>
+/// <param name="registry">The default space's log.</param>
+/// <param name="board">The node's board.</param>
+/// <param name="gate">Knows what a caller may see.</param>
+internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog registry, ServiceBoard board, AccessGate gate)
+{
+    private const int MaxListedNames = 100;
+
+    public static void Declare(HttpRoutes<ServicesApi> web)
+    {
+        var consumes = Request((caller, context) =>
+            NamedPermissions.CheckGroupAsync(caller, context.RouteValue("topic"), context.RouteValue("group")));
+        web.Strict("GET", ServiceList.Path, api => api.ListAsync, Local(Request((caller, _) => caller.RequireNoStranger())), Audited.No,
+            new("listServices", "Lists the named services with their instances", typeof(ServiceList)));
+        web.Strict("DELETE", ServiceList.Path + "/{service}", api => api.RetireAsync, Administrator, Audited.As("service.retire"),
+            new("retireService", "Stops expecting a service to run, and frees its names in this space", typeof(ServiceAccepted)));
+        web.Strict("PUT", "/v1/topics/{topic}/groups/{group}/owner", api => api.ClaimAsync, consumes, Audited.No,
+            new("claimGroup", "Makes a service an owner of a group", typeof(ServiceAccepted), typeof(OwnerClaim)));
+    }
+
+    private static CommandFailedException Refusal(RejectionReason reason, string message) =>
+        new(Failures.Of(new Rejection(reason, message)));
+
+    private static InstanceReply ReplyOf(KnownInstance instance, bool withCauses)
+    {
+        var report = instance.Report;
+        var parts = withCauses ? report.Parts : [.. report.Parts.Select(part => part with { Problem = null })];
+        return new(instance.Id, Words.Of(instance.State), report.Build, report.Release, report.Defaults, parts, instance.AgeMs);
+    }
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var withCauses = !gate.HidesSpaceDetails(context);
+        var owned = await own.AskAsync<OwnedNames>(new OwnedNamesQuery(MaxListedNames), Consistency.Local, context.RequestAborted);
+        var replies =
+            from service in ServiceMonitoring.ShownTo(new(gate.GrantsOf(context)), space, board.All)
+            let names = owned.ByService.GetValueOrDefault(service.Id.Name) ?? []
+            select new ServiceReply(
+                service.Id.Name, service.Id.Space, Words.Of(service.State),
+                [.. service.Instances.Select(instance => ReplyOf(instance, withCauses))], [.. names.Select(name => $"{name}")],
+                [.. ServiceWarnings.Of(service, withCauses)]);
+        await HttpReplies.WriteAsync(context, new ServiceList([.. replies]));
+    }
+
+    private async Task ClaimAsync(HttpContext context)
+    {
+        var name = new ServedName(NameKind.Group, context.RouteValue("topic"), context.RouteValue("group"));
+        if ((Names.Check("topic", name.Scope) ?? Names.Check("group", name.Name)) is { } invalid)
+        {
+            throw new BadRequestException(invalid.Message);
+        }
+
+        var claim = ServiceLog.ClaimOf(await context.BodyAsync<OwnerClaim>(), [name]);
+        await own.ClaimAsync(claim, Consistency.Linearizable, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new ServiceAccepted(claim.Service));
+    }
+
+    private async Task RetireAsync(HttpContext context)
+    {
+        var cancellation = context.RequestAborted;
+        var service = new ServiceId(space, context.RouteValue("service"));
+        if (board.InstancesOf(service).Find(each => each.Reports) is { } running)
+        {
+            throw Refusal(RejectionReason.Conflict, $"service '{service.Name}' still runs: stop its instance {running.Id} first");
+        }
+
+        var registered = await registry.AskAsync<RegisteredServices>(new RegistryQuery(), Consistency.Linearizable, cancellation);
+        var owned = await own.AskAsync<OwnedNames>(new OwnedNamesQuery(MaxPerService: 1), Consistency.Linearizable, cancellation);
+        var isRegistered = registered.Services.Contains(service);
+        if (!isRegistered && !owned.ByService.ContainsKey(service.Name))
+        {
+            throw Refusal(RejectionReason.NotFound, $"space '{space}' knows no service '{PlainText.OneLine(service.Name)}'");
+        }
+
+        await own.ExecuteAsync(new ReleaseNames(service.Name), cancellation);
+        if (isRegistered)
+        {
+            await registry.ExecuteAsync(new RetireService(service), cancellation);
+        }
+
+        await HttpReplies.WriteAsync(context, new ServiceAccepted(service.Name));
+    }
+}

@@ -1,0 +1,66 @@
+using ActorCluster.AppTables;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
+using ActorCluster.Telemetry;
+
+namespace ActorCluster.Services;
+
+/// <summary>
+/// Named services. Each space's log has the owners of its names, and the default space's log has the services that should run. The
+/// instances' reports are on a board in each node's memory.
+/// </summary>
+internal sealed class ServicesFeature : ServedFeature
+{
+    public override IEnumerable<IOperationSet> Operations => [new ServiceKinds()];
+
+    public override void Start(Replica replica)
+    {
+        var log = replica.Services.Add(new ServiceLog(replica, replica.Formats.CanUseAsync, replica.Time));
+        if (!replica.IsDefault)
+        {
+            return;
+        }
+
+        var board = replica.Services.Add(new ServiceBoard());
+        new ServiceUpkeep(board, log, () => replica.Users.HasLeader, replica.UpkeepTime).Start(replica.Background);
+        replica.PeerCalls.Answer(ReportsApi.Question, instance =>
+        {
+            board.Add(instance);
+            return (object?)null;
+        });
+    }
+
+    public override void Declare(RouteTable routes)
+    {
+        ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
+            new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
+        ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
+            new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
+    }
+
+    /// <summary>Only the default replica warns, because it never sleeps.</summary>
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.IsDefault ? ServiceMonitoring.Concerns(Space.Default, replica.ServiceBoard.All, withCauses).Select(each => each.Text) : [];
+
+    public override IEnumerable<Concern> Concerns(Replica replica) =>
+        ServiceMonitoring.Concerns(SpaceOf(replica), replica.ServiceBoard.All, replica.Users.ShowsCauses);
+
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>
+        ServiceMonitoring.ShownTo(viewer, SpaceOf(replica), replica.ServiceBoard.All).Any() ? ["services"] : [];
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+        ServiceMonitoring.Metrics(() => ServiceMonitoring.ShownTo(Viewer.Unrestricted, SpaceOf(replica), replica.ServiceBoard.All));
+
+    private static string SpaceOf(Replica replica) => replica.Scope.Space ?? Space.Default;
+}
+
+internal static class ServicesFeatureServices
+{
+    extension(Replica replica)
+    {
+        public ServiceBoard ServiceBoard => (replica.IsDefault ? replica : replica.Node.Default).Services.Get<ServiceBoard>();
+
+        public ServiceLog ServiceLog => replica.Services.Get<ServiceLog>();
+    }
+}

@@ -1,0 +1,131 @@
+using System.Text.Json;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core;
+using ActorCluster.Core.Services;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Grpc;
+using ActorCluster.Services;
+using Microsoft.AspNetCore.Http;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Workflows.Protocol;
+
+/// <summary>The stream of a named service's worker. It needs the ownership of its names, and ends when its instance is silent.</summary>
+internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silence silence, TimeProvider time)
+{
+    private const int TicksPerClaim = 5;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+
+    private static readonly JsonSerializerOptions Complete =
+        new(JsonSerializerOptions.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+
+    private volatile Admission? _admission;
+    private volatile bool _wasSilent;
+
+    /// <summary>The worker's own calls break it too.</summary>
+    public Silence Silence => silence;
+
+    /// <summary>Whether the stream has ended because the instance was silent.</summary>
+    public bool WasSilent => _wasSilent;
+
+    /// <summary>Null for a worker of no named service.</summary>
+    /// <exception cref="GrpcException">The header is invalid.</exception>
+    public static NamedWorker? Of(IHeaderDictionary headers, ServiceLog log, ServiceBoard board, TimeProvider time)
+    {
+        if (headers[WorkerProtocol.ServiceHeader].ToString() is not { Length: > 0 } header)
+        {
+            return null;
+        }
+
+        var identity = Parse(header);
+        return new(identity, log, board.Hear(identity.Instance, identity.SilenceTimeoutMs), time);
+    }
+
+    /// <returns>The worker with its defaults, if all members can apply those.</returns>
+    /// <exception cref="GrpcException">Another service owns one of the worker's names.</exception>
+    public async Task<Worker> AdmitAsync(Worker worker, CancellationToken cancellation)
+    {
+        var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
+        await ClaimAsync(claim, Consistency.Linearizable, cancellation);
+        var isSupported = await log.IsSupportedAsync(cancellation);
+        _admission = new(claim, isSupported);
+        return isSupported ? worker with { Defaults = identity.Defaults } : worker;
+    }
+
+    /// <summary>Runs beside the stream, because a frozen worker can block the stream's writes.</summary>
+    /// <exception cref="GrpcException">The stream must end.</exception>
+    public async Task GuardAsync(CancellationToken cancellation)
+    {
+        for (var tick = 1L; ; tick++)
+        {
+            await Task.Delay(Tick, time, cancellation);
+            if (_admission is { IsSupported: true } && silence.HasExpired)
+            {
+                _wasSilent = true;
+                throw new GrpcException(GrpcStatusCode.Unavailable, $"instance {identity.Instance} was silent, and has lost its work");
+            }
+
+            if (tick % TicksPerClaim == 0 && _admission is { } admission)
+            {
+                await RenewAsync(admission, cancellation);
+            }
+        }
+    }
+
+    private static WorkerIdentity Parse(string header)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<WorkerIdentity>(header, Complete) is { } identity && IsValid(identity)
+                ? identity
+                : throw new JsonException("its instance, defaults or timeout is invalid");
+        }
+        catch (JsonException wrong)
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the header {WorkerProtocol.ServiceHeader}: {wrong.Message}");
+        }
+    }
+
+    private static bool IsValid(WorkerIdentity identity) => Names.Check("instance", identity.Instance) is null
+        && identity.Defaults >= 0
+        && identity.SilenceTimeoutMs is 0 or (>= InstanceReport.MinSilenceTimeoutMs and <= InstanceReport.MaxSilenceTimeoutMs);
+
+    private static ServedName NameOf(WorkFilter filter, string hub) => filter.Kind switch
+    {
+        WorkKind.Turn => new(NameKind.Workflow, hub, filter.Name),
+        WorkKind.Activity => new(NameKind.Activity, hub, filter.Name),
+        _ => new(NameKind.Entity, hub, filter.Name),
+    };
+
+    private async Task RenewAsync(Admission admission, CancellationToken cancellation)
+    {
+        try
+        {
+            await ClaimAsync(admission.Claim, Consistency.Local, cancellation);
+            if (!admission.IsSupported && await log.IsSupportedAsync(cancellation))
+            {
+                throw new GrpcException(GrpcStatusCode.Unavailable, "all members are upgraded: connect again, with the service's defaults");
+            }
+        }
+        catch (ReadUnavailableException) when (!admission.IsSupported)
+        {
+            // Only a majority can agree on the format. The worker keeps its stream through an election.
+        }
+    }
+
+    private async Task ClaimAsync(ClaimNames claim, Consistency level, CancellationToken cancellation)
+    {
+        try
+        {
+            await log.ClaimAsync(claim, level, cancellation);
+        }
+        catch (CommandFailedException refused) when (refused.Code == Code.Conflict)
+        {
+            throw new GrpcException(GrpcStatusCode.AlreadyExists, refused.Message);
+        }
+    }
+
+    private sealed record Admission(ClaimNames Claim, bool IsSupported);
+}

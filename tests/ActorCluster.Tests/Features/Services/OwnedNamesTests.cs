@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Workflows;
+using Microsoft.DurableTask;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Xunit;
+
+namespace ActorCluster.Tests.Services;
+
+public sealed class OwnedNamesTests : ServiceHosts
+{
+    private readonly ConcurrentQueue<string> _handled = [];
+
+    [Fact]
+    public async Task A_group_stays_with_its_service_while_that_is_down_and_until_it_is_retired()
+    {
+        var stock = await StartAsync("stock", Consumer("stock"));
+        await WaitForServiceAsync("stock", service => service is { State: "working", Names: ["group 'orders' of topic 'placed'"] });
+        var running = await Assert.ThrowsAsync<ActorClusterException>(() => RetireAsync("stock"));
+        Assert.Contains("still runs", running.Message);
+        await stock.StopAsync();
+        await Cluster.Topics.PublishAsync("placed", NewEvent.Of("Placed", "1", 1));
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync("mail", Consumer("mail")));
+
+        Assert.Contains("service 'mail' cannot serve group 'orders' of topic 'placed', which belongs to service 'stock'", refusal.Message);
+        Assert.Empty(_handled);
+        await RetireAsync("stock");
+        await StartAsync("mail", Consumer("mail"));
+        await Eventually.HoldsAsync("the new owner has the event", () => _handled.Contains("mail"));
+        Assert.Equal(ErrorCodes.NotFound, (await Assert.ThrowsAsync<ActorClusterException>(() => RetireAsync("stock"))).Code);
+    }
+
+    [Fact]
+    public async Task An_activity_of_another_service_fails_the_start_unless_it_is_shared_or_the_host_has_no_name()
+    {
+        await StartAsync("stock", Worker("Release"));
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync("mail", Worker("release")));
+
+        Assert.Contains("service 'mail' cannot serve activity 'release', which belongs to service 'stock'", refusal.Message);
+        await StartAsync("mail", Worker("release"), service => service.Share(with: "stock", "Release"));
+        await WaitForServiceAsync("mail", service => service is { State: "working", Names: ["activity 'release'"] });
+        await StartAsync(name: null, Worker("Release"));
+        await Eventually.HoldsAsync("all three workers are connected", () => Node.Node.Replica.WorkflowService.Sessions.Count == 3);
+    }
+
+    [Fact]
+    public async Task A_takeover_stops_the_running_consumer_and_worker_of_the_old_owner()
+    {
+        var old = await StartAsync("old", Consumer("old") + Worker("Release"));
+
+        await StartAsync("new", Consumer("new") + Worker("Release"), service => service.TakeOver(from: "old"));
+
+        var refused = await WaitForServiceAsync("old", service => service.Instances is [{ Parts: [{ Cause: "name" }, { Cause: "name" }] }]);
+        Assert.Contains(refused.Warnings, warning => warning.Contains("belongs to service 'new'"));
+        Assert.Equal(HealthStatus.Degraded, (await HealthOfAsync(old, WorkflowServices.HealthCheck)).Status);
+        await Cluster.Topics.PublishAsync("placed", [.. Enumerable.Range(1, 20).Select(key => NewEvent.Of("Placed", $"{key}", key))]);
+        await Eventually.HoldsAsync("all events are handled", () => _handled.Count == 20);
+        Assert.All(_handled, service => Assert.Equal("new", service));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("my orders")]
+    [InlineData("..")]
+    [InlineData("Bücher")]
+    public void An_invalid_name_is_refused_at_once(string name) =>
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddActorClusterService(name, ReleaseDefaults.V0_10));
+
+    private static Action<IServiceCollection> Worker(string activity) =>
+        services => services.AddWorkflows(tasks => tasks.AddActivityFunc(activity, _ => Task.CompletedTask));
+
+    private Action<IServiceCollection> Consumer(string service) =>
+        services => services.AddSingleton<Action>(() => _handled.Enqueue(service)).AddConsumer<Handler>("placed", "orders");
+
+    private sealed class Handler(Action note) : ITopicHandler<int>
+    {
+        public Task HandleAsync(TopicEvent<int> received, CancellationToken cancellationToken) => Task.Run(note, cancellationToken);
+    }
+}
