@@ -27,7 +27,8 @@ internal static class ServiceWarnings
     {
         if (!instance.Reports)
         {
-            return $"has been silent for {instance.AgeMs / 1000} s: it has crashed, is frozen, or cannot reach the cluster";
+            // Without the age, all members have the same text, and the dashboard shows it once.
+            return "is silent: it has crashed, is frozen, or cannot reach the cluster";
         }
 
         var problems = instance.Problems.ToList();

@@ -69,7 +69,7 @@ public sealed class ServiceBoardTests
         Report("a");
         _board.Pass(29_000);
         Report("b");
-        Assert.StartsWith("instance a of service 'orders' has been silent for 29 s", Assert.Single(Warnings));
+        Assert.StartsWith("instance a of service 'orders' is silent", Assert.Single(Warnings));
 
         _board.Pass(1000);
         Assert.Empty(Warnings);
