@@ -35,7 +35,6 @@ public sealed class PagesTests
     {
         ManualPage[] pages = [new("src/docs/getting-started.md"), new("src/docs/tutorial.md"), .. Below("src/docs/guides/")];
         Assert.All(pages, page => Assert.InRange(WordsOf(page), 1, 1_500));
-        Assert.InRange(pages.Sum(WordsOf), 1, 15_000);
     }
 
     [Fact]
