@@ -86,7 +86,8 @@ internal sealed record TableAccepted(string Id);
 /// <summary>A table's keys. Its application may use them already, because its lock has the same prefix.</summary>
 internal static class TableKeys
 {
-    private const string StandInPrefix = "0000000000000000";
+    /// <summary>No random GUID begins like this, because its 13th digit is 4.</summary>
+    private const string StandInPrefix = "dbdbdbdbdbdbdbdb";
 
     /// <summary>A table's ID is in its database. This stands in for it while the application cannot read that.</summary>
     public static string StandInId(string context, string name) => $"{StandInPrefix}{TableReport.HashOf($"{context}/{name}"):x16}";

@@ -56,7 +56,9 @@ internal sealed partial class WorkerConnection(ILogger<WorkerConnection> log)
             return;
         }
 
-        var problem = new WorkProblem(CauseOf(failure.StatusCode), failure.Status.Detail);
+        // The status of a denial has etcd's fixed text. The missing permission is in the metadata.
+        var detail = failure.Trailers.GetValue(GrpcException.DetailHeader);
+        var problem = new WorkProblem(CauseOf(failure), detail is null ? failure.Status.Detail : Uri.UnescapeDataString(detail));
         lock (_gate)
         {
             var isNew = _failure?.Cause != problem.Cause;
@@ -71,8 +73,9 @@ internal sealed partial class WorkerConnection(ILogger<WorkerConnection> log)
         }
     }
 
-    private static ProblemCause CauseOf(StatusCode code) => code switch
+    private static ProblemCause CauseOf(RpcException failure) => failure.StatusCode switch
     {
+        _ when failure.Status.Detail is GrpcException.NoUserText or GrpcException.WrongPasswordText => ProblemCause.Permission,
         StatusCode.PermissionDenied or StatusCode.Unauthenticated => ProblemCause.Permission,
         StatusCode.AlreadyExists => ProblemCause.Name,
         StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.FailedPrecondition => ProblemCause.Setup,

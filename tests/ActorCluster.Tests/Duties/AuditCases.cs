@@ -16,6 +16,7 @@ internal static class AuditCases
         POST /v1/topics/{topic}/tables/{table}/rebuild | table.rebuild topic/table
         POST /v1/topics/{topic}/tables/{table}/retry | table.retry topic/table
         DELETE /v1/topics/{topic}/tables/{table} | table.forget topic/table
+        DELETE /v1/services/{service} | service.retire service
         PUT /v1/topics/{topic}/groups/{group} | group.configure topic/other
         PATCH /v1/topics/{topic}/groups/{group} | group.configure topic/other
         DELETE /v1/topics/{topic}/groups/{group} | group.delete topic/group

@@ -123,7 +123,7 @@ public sealed partial class NodeMetricsSpec
         Assert.InRange(after[Series(node, "raft_last_commit_age_seconds")]!.Value, 0, 60);
         Assert.True(after[Series(node, "journal_size_bytes")] > 0);
 
-        // This cluster has no TLS, spaces, workflows or tables, and repeats no step; other tests have them.
+        // This cluster has no TLS, spaces, services, workflows or tables, and repeats no step; other tests have them.
         string[] idle =
         [
             "actorcluster_archive_lag_seconds", "actorcluster_archive_gap_age_seconds",
@@ -134,6 +134,7 @@ public sealed partial class NodeMetricsSpec
             "actorcluster_space_size_bytes", "actorcluster_workflow_queue_age_seconds", "actorcluster_workflow_activity_age_seconds",
             "actorcluster_table_check_progress", "actorcluster_table_lag", "actorcluster_table_parked_streams",
             "actorcluster_table_report_age_seconds", "actorcluster_table_state",
+            "actorcluster_service_instance_state", "actorcluster_service_problem", "actorcluster_service_state",
         ];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 
