@@ -54,7 +54,7 @@ public static class WorkflowServices
         }
 
         services.TryAddSingleton<HeldWork>();
-        services.TryAddSingleton<EarlierWork>();
+        services.TryAddSingleton<ItemDefaults>();
         services.TryAddSingleton<WorkerConnection>();
         services.TryAddSingleton<WorkReporter>();
         if (Handover.TryAdd<OwnWorker>(services))
@@ -169,17 +169,13 @@ public static class WorkflowServices
     internal static CallInvoker InvokerOf(
         IServiceProvider services, string worker, ClusterChannel channel, HeldWork work, WorkerConnection connection)
     {
-        var defaults = NewDefaults.Of(services);
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var canceled = new CanceledTurns(services, worker);
         return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping)
         {
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
             Connection = connection,
-            Identity = services.GetService<ServiceIdentity>() is { } service
-                ? new(services.GetRequiredService<OwnerClaim>(), service.Instance, defaults.ForWorkflows, service.SilenceTimeoutMs)
-                : null,
-            Earlier = defaults.ChecksRenames ? services.GetRequiredService<EarlierWork>() : null,
+            Defaults = services.GetRequiredService<ItemDefaults>(),
         });
     }
 

@@ -112,18 +112,21 @@ public sealed class RenameCheckTests : Deployments
         Assert.Equal("reserve, charge 0", Steps);
     }
 
-    [Fact]
-    public async Task With_the_new_defaults_only_instances_that_began_with_them_are_checked()
+    /// <summary>Both instances have the same input, and the next worker gets their turns together.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_instances_that_began_with_the_new_defaults_are_checked(bool hostKeepsThem)
     {
         await StartBeforeRenameAsync(Flow<Bill>);
         var named = await DeployAsync(Flow<Bill>, WithNewDefaults);
-        await Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(7), new StartOrchestrationOptions("b"));
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(300), new StartOrchestrationOptions("b"));
         await Eventually.HoldsAsync("the second instance has begun", () => Steps == "reserve, reserve");
         await named.StopAsync();
-        await DeployAsync(Flow<RenamedBill>, WithNewDefaults);
-
         await Client.RaiseEventAsync("a", "go", true);
         await Client.RaiseEventAsync("b", "go", true);
+
+        await DeployAsync(Flow<RenamedBill>, hostKeepsThem ? WithNewDefaults : null);
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync("a")).RuntimeStatus);
         await AwaitItemAsync("the turn is blocked", item => item.IsBlocked, "b");

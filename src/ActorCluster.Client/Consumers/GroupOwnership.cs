@@ -5,31 +5,25 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>Makes a named service the owner of a consumer's group. A claim that changes nothing writes nothing to the log.</summary>
-internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition definition, OwnerClaim claim, ConsumerLog log)
+internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition definition, ServiceClaims claims, ConsumerLog log)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private volatile bool _hasClaimed;
+
+    /// <summary>Changes no owner.</summary>
+    /// <inheritdoc cref="ClaimAsync"/>
+    public Task<string?> TryAsync(CancellationToken cancellation) =>
+        SendAsync(claims.Next(isFirst: true) with { IsTrial = true }, cancellation);
 
     /// <returns>Why the service may not consume the group; null if it may.</returns>
     /// <exception cref="ActorClusterException">The cluster cannot tell, or the user may not consume the group.</exception>
     public async Task<string?> ClaimAsync(CancellationToken cancellation)
     {
-        var path = $"{TopicsClient.PathOf(definition.Topic, definition.Group)}/owner";
-        try
-        {
-            await calls.SendAsync(new ApiRequest(HttpMethod.Put, path, Json.Lenient(claim)), Repetition.Read, cancellation)
-                .ConfigureAwait(false);
-            return null;
-        }
-        catch (ActorClusterException refused) when (refused.Code == ErrorCodes.Conflict)
-        {
-            return refused.Message;
-        }
-        catch (ActorClusterException unknown) when (unknown.Code == ErrorCodes.NotFound)
-        {
-            // A node of release 0.9 knows no owners.
-            log.NotClaimed(unknown.Message);
-            return null;
-        }
+        await claims.WhenStarted.WaitAsync(cancellation).ConfigureAwait(false);
+        var refusal = await SendAsync(claims.Next(isFirst: !_hasClaimed), cancellation).ConfigureAwait(false);
+        _hasClaimed |= refusal is null;
+        return refusal;
     }
 
     /// <summary>Ends the receiving once another service has taken the group over. A claim also replaces one that a restore lost.</summary>
@@ -50,5 +44,26 @@ internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition defi
         }
 
         await receiving.CancelAsync().ConfigureAwait(false);
+    }
+
+    private async Task<string?> SendAsync(OwnerClaim claim, CancellationToken cancellation)
+    {
+        var path = $"{TopicsClient.PathOf(definition.Topic, definition.Group)}/owner";
+        try
+        {
+            await calls.SendAsync(new ApiRequest(HttpMethod.Put, path, Json.Lenient(claim)), Repetition.Read, cancellation)
+                .ConfigureAwait(false);
+            return null;
+        }
+        catch (ActorClusterException refused) when (refused.Code == ErrorCodes.Conflict)
+        {
+            return refused.Message;
+        }
+        catch (ActorClusterException unknown) when (unknown.Code == ErrorCodes.NotFound)
+        {
+            // A node of release 0.9 knows no owners.
+            log.NotClaimed(unknown.Message);
+            return null;
+        }
     }
 }

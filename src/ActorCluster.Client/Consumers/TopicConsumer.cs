@@ -43,9 +43,10 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     public string? Problem => _problem?.Text;
 
     /// <summary>Null unless the host is a named service, and its cluster is no mock or wrapper.</summary>
-    public GroupOwnership? Ownership { get; } = topics is TopicsClient client && services.GetService<OwnerClaim>() is { } claim
-        ? new(client.Calls, definition, claim, log)
-        : null;
+    public GroupOwnership? Ownership { get; private init; } =
+        topics is TopicsClient client && services.GetService<ServiceClaims>() is { } claims
+            ? new(client.Calls, definition, claims, log)
+            : null;
 
     private EventDispatcher Dispatcher { get; init; } = topics is TopicsClient { Calls: var cluster }
         ? new(definition, services, log, cluster.Time, cluster.Skipping)
@@ -60,8 +61,14 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     public void Start() => _running = Task.Run(RunAsync);
 
     /// <summary>The same member, which can start after this one has stopped.</summary>
-    public TopicConsumer Successor() =>
-        new(definition, topics, services, log) { From = From, Slots = Slots, Dispatcher = Dispatcher, _hasJoined = _hasJoined };
+    public TopicConsumer Successor() => new(definition, topics, services, log)
+    {
+        From = From,
+        Slots = Slots,
+        Dispatcher = Dispatcher,
+        Ownership = Ownership,
+        _hasJoined = _hasJoined,
+    };
 
     /// <summary>Whether the group has events to do. The first call sets up the group, without joining it.</summary>
     public async Task<bool> HasWorkAsync(CancellationToken cancellation)

@@ -49,7 +49,7 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {
-        var claims = All.Select(each => each.Ownership).OfType<GroupOwnership>().Select(each => each.ClaimAsync(cancellation));
+        var claims = All.Select(each => each.Ownership).OfType<GroupOwnership>().Select(each => each.TryAsync(cancellation));
         return (await Task.WhenAll(claims).ConfigureAwait(false)).OfType<string>();
     }
 

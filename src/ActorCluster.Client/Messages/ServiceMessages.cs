@@ -47,7 +47,11 @@ internal sealed record NameAgreement(string Service, bool IsTakeover, string[] N
 /// <summary>Asks for the ownership of a group.</summary>
 /// <param name="Service">The service that consumes the group.</param>
 /// <param name="Agreements">The names that it shares or takes over.</param>
-internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = null);
+/// <param name="IsTrial">Whether the claim is only checked, and changes no owner.</param>
+internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = null, bool IsTrial = false)
+{
+    public OwnerClaim WithoutTakeovers() => this with { Agreements = Agreements?.Where(each => !each.IsTakeover).ToArray() };
+}
 
 /// <param name="Service">The service that was meant.</param>
 internal sealed record ServiceAccepted(string Service);
@@ -112,7 +116,7 @@ internal sealed record InstanceReply(
 
 /// <param name="Name">The service.</param>
 /// <param name="Space">The space of its instances' client.</param>
-/// <param name="State">working, degraded, down, or unknown while a node waits for a report.</param>
+/// <param name="State">working, degraded, down, or unknown: it has not reported yet, or only owns names in this space.</param>
 /// <param name="Instances">Those that have reported lately.</param>
 /// <param name="Names">The first names that it owns in the request's space, such as "group 'payments' of topic 'orders'".</param>
 /// <param name="Warnings">Its problems in words.</param>

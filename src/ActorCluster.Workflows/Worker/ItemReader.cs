@@ -15,7 +15,7 @@ internal sealed class ItemReader(
 
     public required WorkerConnection Connection { get; init; }
 
-    public EarlierWork? Earlier { get; init; }
+    public required ItemDefaults Defaults { get; init; }
 
     public P.WorkItem Current => items.Current;
 
@@ -58,7 +58,7 @@ internal sealed class ItemReader(
             if (!work.IsStopping)
             {
                 work.Add(Current);
-                Earlier?.Note(Current);
+                Defaults.Note(Current);
                 return true;
             }
 

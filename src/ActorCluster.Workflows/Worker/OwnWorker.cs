@@ -18,6 +18,8 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     private readonly bool _isUsed = services.GetService<HostedWorker>() is not null;
 
+    public bool ClaimsWhenAsked => true;
+
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -42,7 +44,7 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {
-        var refusal = _isUsed ? await connection.FirstDecision.WaitAsync(cancellation).ConfigureAwait(false) : null;
+        var refusal = _isUsed ? await connection.AskForDecisionAsync().WaitAsync(cancellation).ConfigureAwait(false) : null;
         return refusal?.Cause == ProblemCause.Name ? [refusal.Text] : [];
     }
 

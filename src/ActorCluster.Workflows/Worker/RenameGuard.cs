@@ -9,9 +9,9 @@ namespace ActorCluster.Workflows.Worker;
 
 /// <summary>The converter of a worker that refuses a stored value instead of reading a renamed member as its default.</summary>
 /// <param name="values">Converts the values.</param>
-/// <param name="exempt">Null if the check applies to all instances.</param>
+/// <param name="items">Null if the check applies to all instances.</param>
 /// <param name="log">Gets each refusal.</param>
-internal sealed partial class RenameGuard(ClusterDataConverter values, EarlierWork? exempt, ILogger<RenameGuard> log) : DataConverter
+internal sealed partial class RenameGuard(ClusterDataConverter values, ItemDefaults? items, ILogger<RenameGuard> log) : DataConverter
 {
     private ClusterDataConverter Values => values;
 
@@ -21,23 +21,18 @@ internal sealed partial class RenameGuard(ClusterDataConverter values, EarlierWo
         var own = options.DataConverter;
         var values = (own as RenameGuard)?.Values ?? own as ClusterDataConverter
             ?? throw new InvalidOperationException($"UseRenameCheck cannot check what {own.GetType().Name} reads: remove one of them");
-        options.DataConverter = new RenameGuard(values, exempt: null, logs.CreateLogger<RenameGuard>());
+        options.DataConverter = new RenameGuard(values, items: null, logs.CreateLogger<RenameGuard>());
     }
 
-    /// <summary>With the new defaults, checks the instances that have begun with them.</summary>
+    /// <summary>Checks the instances that have begun with the new defaults, also in a host that no longer has those.</summary>
     public static void WrapByDefault(DurableTaskWorkerOptions options, IServiceProvider host)
     {
-        if (!NewDefaults.Of(host).ChecksRenames || options.DataConverter is RenameGuard)
-        {
-            return;
-        }
-
         var log = host.GetRequiredService<ILogger<RenameGuard>>();
         if (options.DataConverter is ClusterDataConverter values)
         {
-            options.DataConverter = new RenameGuard(values, host.GetRequiredService<EarlierWork>(), log);
+            options.DataConverter = new RenameGuard(values, host.GetRequiredService<ItemDefaults>(), log);
         }
-        else
+        else if (options.DataConverter is not RenameGuard && NewDefaults.Of(host).ChecksRenames)
         {
             LogSkipped(log, options.DataConverter.GetType().Name);
         }
@@ -47,7 +42,7 @@ internal sealed partial class RenameGuard(ClusterDataConverter values, EarlierWo
 
     public override object? Deserialize(string? data, Type targetType)
     {
-        if (values.FindRename(data, targetType) is not { } problem || exempt?.HasValue(data!) == true)
+        if (items is { MayCheck: false } || values.FindRename(data, targetType) is not { } problem || items?.IsChecked(data!) == false)
         {
             return values.Deserialize(data, targetType);
         }

@@ -1,26 +1,38 @@
 using System.Diagnostics;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows.Worker;
 
 /// <summary>Whether the cluster accepts a worker. The SDK reconnects for ever, and tells no other code why. Thread-safe.</summary>
-internal sealed partial class WorkerConnection(ILogger<WorkerConnection> log)
+internal sealed partial class WorkerConnection(IServiceProvider services, ILogger<WorkerConnection> log)
 {
     /// <summary>Longer than an election or a change of node.</summary>
     private static readonly TimeSpan OutageShownAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource<WorkProblem?> _firstDecision = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ServiceIdentity? _service = services.GetService<ServiceIdentity>();
+    private readonly ServiceClaims? _claims = services.GetService<ServiceClaims>();
     private readonly Lock _gate = new();
+    private volatile bool _wasAccepted;
     private WorkProblem? _failure;
     private long _failingSince;
     private long _loggedAt;
 
-    /// <summary>The cluster's first refusal; null if it has accepted the worker first.</summary>
-    public Task<WorkProblem?> FirstDecision => _firstDecision.Task;
+    /// <summary>For the next stream; null unless the host is a named service.</summary>
+    public WorkerIdentity? Identity => _service is null
+        ? null
+        : new(_claims!.Next(isFirst: !_wasAccepted), _service.Instance, _service.Defaults.ForWorkflows, _service.SilenceTimeoutMs);
+
+    /// <summary>The SDK connects while the host still starts. A worker that takes names over waits for the other services.</summary>
+    public Task WhenAllowed => _claims is { HasTakeovers: true } ? Task.WhenAny(_asked.Task, _claims.WhenStarted) : Task.CompletedTask;
 
     /// <summary>Why the worker gets no work; null if it does.</summary>
     public WorkProblem? Problem
@@ -35,8 +47,16 @@ internal sealed partial class WorkerConnection(ILogger<WorkerConnection> log)
         }
     }
 
+    /// <returns>The cluster's first refusal; null if it has accepted the worker first.</returns>
+    public Task<WorkProblem?> AskForDecisionAsync()
+    {
+        _asked.TrySetResult();
+        return _firstDecision.Task;
+    }
+
     public void NoteAccepted()
     {
+        _wasAccepted = true;
         _firstDecision.TrySetResult(null);
         lock (_gate)
         {

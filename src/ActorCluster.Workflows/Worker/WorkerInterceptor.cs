@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
 using Google.Protobuf.WellKnownTypes;
@@ -31,11 +30,7 @@ internal sealed class WorkerInterceptor(
 
     public required WorkerConnection Connection { get; init; }
 
-    /// <summary>Null unless the host is a named service.</summary>
-    public WorkerIdentity? Identity { get; init; }
-
-    /// <summary>Null unless the host has the new defaults.</summary>
-    public EarlierWork? Earlier { get; init; }
+    public required ItemDefaults Defaults { get; init; }
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
@@ -60,10 +55,10 @@ internal sealed class WorkerInterceptor(
             headers.Add(WorkerProtocol.LimitsHeader, declared);
         }
 
-        if (Identity is not null)
+        if (Connection.Identity is { } identity)
         {
             // The default encoder writes only ASCII, as a header needs.
-            headers.Add(WorkerProtocol.ServiceHeader, JsonSerializer.Serialize(Identity, JsonSerializerOptions.Web));
+            headers.Add(WorkerProtocol.ServiceHeader, JsonSerializer.Serialize(identity, JsonSerializerOptions.Web));
         }
 
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
@@ -75,7 +70,7 @@ internal sealed class WorkerInterceptor(
         {
             Values = channel.Values as ClusterDataConverter,
             Connection = Connection,
-            Earlier = Earlier,
+            Defaults = Defaults,
         };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
@@ -102,6 +97,7 @@ internal sealed class WorkerInterceptor(
         {
             try
             {
+                await Connection.WhenAllowed.WaitAsync(context.Options.CancellationToken).ConfigureAwait(false);
                 using var call = continuation(request, context);
                 return await call.ResponseAsync.ConfigureAwait(false);
             }
@@ -141,7 +137,7 @@ internal sealed class WorkerInterceptor(
             {
                 _early?.End(token, response: null);
                 work.Remove(token);
-                Earlier?.Remove(token);
+                Defaults.Remove(token);
             }
         }
     }

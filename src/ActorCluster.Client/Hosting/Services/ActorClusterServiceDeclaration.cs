@@ -1,5 +1,5 @@
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Services;
-using ActorCluster.Client.Messages;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Hosting;
@@ -42,7 +42,7 @@ public static class ActorClusterServiceDeclaration
         options.Validate();
         var rules = new NewDefaults(defaults);
         services.AddSingleton(rules).AddSingleton(_ => new ServiceIdentity(name, rules, options));
-        services.AddSingleton(new OwnerClaim(name, [.. options.Agreements]));
+        services.AddSingleton(_ => new ServiceClaims(new(name, [.. options.Agreements])));
         Handover.AddTo(services);
         services.AddSingleton<InstanceReporter>().AddSingleton<ServiceInstance>();
         services.AddHostedService(provider => provider.GetRequiredService<ServiceInstance>());

@@ -16,6 +16,9 @@ internal interface IHostedWork
     /// <summary>How its parts do. Health checks and the instance's report both come from this. It makes no call to a database.</summary>
     Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation);
 
+    /// <summary>Whether <see cref="FindRefusalsAsync"/> also claims the names, so that it must be asked last.</summary>
+    bool ClaimsWhenAsked => false;
+
     /// <summary>Waits for the cluster's decision on its names.</summary>
     /// <returns>A message for each name that another service owns.</returns>
     Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation) => Task.FromResult<IEnumerable<string>>([]);

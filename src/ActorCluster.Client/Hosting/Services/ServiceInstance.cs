@@ -1,3 +1,4 @@
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Messages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -7,8 +8,8 @@ namespace ActorCluster.Client.Hosting.Services;
 
 /// <summary>Takes one instance of a named service through its stages, and is its readiness check.</summary>
 internal sealed class ServiceInstance(
-    ServiceIdentity identity, IEnumerable<IHostedWork> work, InstanceReporter reporter, Handover handover, ILoggerFactory loggers)
-    : IHostedLifecycleService, IHealthCheck
+    ServiceIdentity identity, ServiceClaims claims, IEnumerable<IHostedWork> work, InstanceReporter reporter, Handover handover,
+    ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
 {
     /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
@@ -23,12 +24,19 @@ internal sealed class ServiceInstance(
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
-        var refusals = await Task.WhenAll(work.Select(each => FindRefusalsAsync(each, cancellationToken))).ConfigureAwait(false);
-        if (string.Join(Environment.NewLine, refusals.SelectMany(each => each)) is { Length: > 0 } message)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ClaimTimeout);
+        foreach (var part in work.OrderBy(each => each.ClaimsWhenAsked))
         {
-            throw new InvalidOperationException(message);
+            var refusals = await FindRefusalsAsync(part, timeout.Token).ConfigureAwait(false);
+            if (string.Join(Environment.NewLine, refusals) is { Length: > 0 } message)
+            {
+                throw new InvalidOperationException(message);
+            }
         }
 
+        cancellationToken.ThrowIfCancellationRequested();
+        claims.NoteStarted();
         _log.LogInformation(
             "This is instance {Instance} of service {Service}, with the defaults of {Defaults}",
             identity.Instance, identity.Name, identity.Defaults);
@@ -62,15 +70,12 @@ internal sealed class ServiceInstance(
 
     private async Task<IEnumerable<string>> FindRefusalsAsync(IHostedWork part, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(ClaimTimeout);
         try
         {
-            return await part.FindRefusalsAsync(timeout.Token).ConfigureAwait(false);
+            return await part.FindRefusalsAsync(cancellation).ConfigureAwait(false);
         }
         catch (Exception unknown) when (unknown is ActorClusterException or OperationCanceledException)
         {
-            cancellation.ThrowIfCancellationRequested();
             _log.LogDebug(unknown, "Service {Service} starts before the cluster has confirmed its names", identity.Name);
             return [];
         }

@@ -127,10 +127,11 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
             .. found.Where(part => part.Problem is not null).Select(AsLocalFault),
         ];
 
-        // A job that fails in one space still serves the others.
-        WorkPart AsLocalFault(WorkPart part) => part.Problem!.Cause > ProblemCause.Work && working.Contains((part.Kind, part.Name))
-            ? part with { Problem = part.Problem with { Cause = ProblemCause.Work } }
-            : part;
+        // A job that fails in one space still serves the others. A conflict of names is the service's own fault.
+        WorkPart AsLocalFault(WorkPart part) =>
+            part.Problem!.Cause is > ProblemCause.Work and not ProblemCause.Name && working.Contains((part.Kind, part.Name))
+                ? part with { Problem = part.Problem with { Cause = ProblemCause.Work } }
+                : part;
     }
 
     /// <summary>Reads the spaces now, if the host runs. A test clock calls this, so that it need not wait for the next poll.</summary>

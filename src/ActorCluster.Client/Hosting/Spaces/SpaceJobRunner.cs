@@ -68,6 +68,12 @@ internal sealed class SpaceJobRunner(
             {
                 log.LogDebug(cause, "The {Job} has stopped in space {Space}", definition.Name, space.Name);
             }
+            catch (NameRefusedException refusal)
+            {
+                // Only a write can change an owner, so the space may sleep.
+                Report(refusal);
+                await ((Task)_changes.Reader.WaitToReadAsync(stop).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
             catch (Exception cause)
             {
                 Report(cause);

@@ -12,8 +12,8 @@ internal sealed record Agreement(string Service, bool IsTakeover, IReadOnlyList<
 }
 
 /// <summary>
-/// Makes a service an owner of names, either of all or of none. It needs an agreement about each present owner, unless it is an owner
-/// already. So if billing shares a name of orders, orders keeps working without a declaration of its own.
+/// Makes a service an owner of names, either of all or of none. It needs an agreement about each owner that came before it.
+/// So if billing shares a name of orders, orders needs no declaration, and billing is refused once it has removed its own.
 /// </summary>
 internal sealed record ClaimNames(string Service, IReadOnlyList<ServedName> Served, IReadOnlyList<Agreement> Agreements) : ServiceOperation
 {
@@ -39,7 +39,7 @@ internal sealed record ClaimNames(string Service, IReadOnlyList<ServedName> Serv
         return new(
             RejectionReason.Conflict,
             $"service '{Service}' cannot serve {string.Join("; ", conflicts.Take(MaxShownConflicts))}{more}. "
-            + "Choose another name, or declare Share or TakeOver in AddActorClusterService");
+            + "Choose another name, declare Share or TakeOver in AddActorClusterService, or retire the owner if it is gone");
     }
 
     public override OperationResult Apply(RuleContext context)
@@ -57,8 +57,8 @@ internal sealed record ClaimNames(string Service, IReadOnlyList<ServedName> Serv
 
     private string? ConflictOf(IStoreReader store, ServedName name)
     {
-        var owners = NameOwners.Of(store, name);
-        var other = owners.Contains(Service) ? null : owners.FirstOrDefault(owner => !Agreements.Any(each => each.Covers(owner, name)));
+        var earlier = NameOwners.Of(store, name).TakeWhile(owner => owner != Service);
+        var other = earlier.FirstOrDefault(owner => !Agreements.Any(each => each.Covers(owner, name)));
         return other is null ? null : $"{name}, which belongs to service '{other}'";
     }
 

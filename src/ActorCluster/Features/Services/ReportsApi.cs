@@ -57,12 +57,6 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
             throw new BadRequestException(problem);
         }
 
-        // A service that serves only named spaces has its client in the default space, where it may lack every permission.
-        if (service.Space != Space.Default && caller is { Grants.IsRoot: false } && !caller.MayUse(service.Space))
-        {
-            throw AccessRefusedException.Denied($"{caller.Login.User} has no permission in space '{service.Space}'");
-        }
-
         return new(service, id, report with { Tables = null });
     }
 
@@ -71,8 +65,22 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
         var caller = context.Features.Get<Caller>();
         var report = await context.BodyAsync<InstanceReport>();
         var instance = InstanceOf(context, report, caller);
+        var space = instance.Service.Space;
+        if (!MayReport(caller, instance))
+        {
+            var denial = $"{caller!.Login.User} has no permission in space '{space}', or that space does not exist";
+            await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, Client.ErrorCodes.PermissionDenied, denial);
+            return;
+        }
+
+        var isKnown = space == Space.Default || board.IsRegistered(instance.Service);
+        if (!isKnown && !(await log.ListSpacesAsync(context.RequestAborted)).Contains(space))
+        {
+            throw new BadRequestException($"there is no space '{space}'");
+        }
+
         board.Add(instance);
-        var taken = instance.Service.Space == Space.Default ? TablesIn(report, caller) : [];
+        var taken = space == Space.Default ? TablesIn(report, caller) : [];
         await Task.WhenAll([peers.AskOthersAsync(Question, instance), .. taken.Select(tables.AddAsync)]);
         if (!hasLeader())
         {
@@ -80,7 +88,11 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
             throw new ReadUnavailableException("this node knows no leader: report to another node");
         }
 
-        await RegisterAsync(instance, context.RequestAborted);
+        if (!board.IsRegistered(instance.Service) && report.Stage != Words.Of(InstanceStage.Stopped))
+        {
+            await log.TryStoreAsync(new RegisterService(instance.Service), context.RequestAborted);
+        }
+
         var expired = board.InstancesOf(instance.Service).Where(each => each.HasExpired).Select(each => each.Id).ToArray();
 
         // A node of release 0.9 passes no report on, so beside one an instance may only seem silent.
@@ -98,17 +110,14 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
            select table,
     ];
 
-    private async Task RegisterAsync(ReportedInstance instance, CancellationToken cancellation)
+    /// <summary>
+    /// A service that serves only named spaces has its client in the default space, where it may lack every permission. An instance in a
+    /// named space goes on reporting after it has lost its own.
+    /// </summary>
+    private bool MayReport(Caller? caller, ReportedInstance instance)
     {
-        var service = instance.Service;
-        if (board.IsRegistered(service) || instance.Report.Stage == Words.Of(InstanceStage.Stopped))
-        {
-            return;
-        }
-
-        if (service.Space == Space.Default || (await log.ListSpacesAsync(cancellation)).Contains(service.Space))
-        {
-            await log.TryStoreAsync(new RegisterService(service), cancellation);
-        }
+        var space = instance.Service.Space;
+        return caller is null or { Grants.IsRoot: true } || space == Space.Default || space == caller.DefaultSpace || caller.MayUse(space)
+            || board.InstancesOf(instance.Service).Exists(each => each.Id == instance.Id);
     }
 }

@@ -2,6 +2,7 @@ using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Services;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Http;
 using ActorCluster.Machine;
 using ActorCluster.Routing;
@@ -46,9 +47,13 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
     {
         var withCauses = !gate.HidesSpaceDetails(context);
         var owned = await own.AskAsync<OwnedNames>(new OwnedNamesQuery(MaxListedNames), Consistency.Local, context.RequestAborted);
+        var known = ServiceMonitoring.ShownTo(new(gate.GrantsOf(context)), space, board.All).ToList();
+
+        // These have never finished a start, or serve this space from another one.
+        var owners = owned.ByService.Keys.Select(name => new ServiceId(space, name)).Except(known.Select(each => each.Id));
         var replies =
-            from service in ServiceMonitoring.ShownTo(new(gate.GrantsOf(context)), space, board.All)
-            let names = owned.ByService.GetValueOrDefault(service.Id.Name) ?? []
+            from service in known.Concat(owners.Select(id => new KnownService(id, Instances: [], WithoutWorkMs: 0)))
+            let names = service.Id.Space == space ? owned.ByService.GetValueOrDefault(service.Id.Name) ?? [] : []
             select new ServiceReply(
                 service.Id.Name, service.Id.Space, Words.Of(service.State),
                 [.. service.Instances.Select(instance => ReplyOf(instance, withCauses))], [.. names.Select(name => $"{name}")],
@@ -64,8 +69,11 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
             throw new BadRequestException(invalid.Message);
         }
 
-        var claim = ServiceLog.ClaimOf(await context.BodyAsync<OwnerClaim>(), [name]);
-        await own.ClaimAsync(claim, Consistency.Linearizable, context.RequestAborted);
+        var asked = await context.BodyAsync<OwnerClaim>();
+        var claim = ServiceLog.ClaimOf(asked, [name]);
+        await (asked.IsTrial
+            ? own.AskAsync<ClaimStatus>(new ClaimQuery(claim), Consistency.Linearizable, context.RequestAborted)
+            : own.ClaimAsync(claim, Consistency.Linearizable, context.RequestAborted));
         await HttpReplies.WriteAsync(context, new ServiceAccepted(claim.Service));
     }
 
@@ -73,17 +81,19 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
     {
         var cancellation = context.RequestAborted;
         var service = new ServiceId(space, context.RouteValue("service"));
-        if (board.InstancesOf(service).Find(each => each.Reports) is { } running)
-        {
-            throw Refusal(RejectionReason.Conflict, $"service '{service.Name}' still runs: stop its instance {running.Id} first");
-        }
-
         var registered = await registry.AskAsync<RegisteredServices>(new RegistryQuery(), Consistency.Linearizable, cancellation);
         var owned = await own.AskAsync<OwnedNames>(new OwnedNamesQuery(MaxPerService: 1), Consistency.Linearizable, cancellation);
         var isRegistered = registered.Services.Contains(service);
         if (!isRegistered && !owned.ByService.ContainsKey(service.Name))
         {
-            throw Refusal(RejectionReason.NotFound, $"space '{space}' knows no service '{PlainText.OneLine(service.Name)}'");
+            var missing = $"space '{space}' knows no service '{PlainText.OneLine(service.Name)}'";
+            throw Refusal(RejectionReason.NotFound, $"{missing}; for a service of another space, select that space");
+        }
+
+        // A service that only owns names here serves this space from the default one.
+        if (board.InstancesOf(isRegistered ? service : service with { Space = Space.Default }).Exists(each => each.Reports))
+        {
+            throw Refusal(RejectionReason.Conflict, $"service '{service.Name}' still runs: stop its instances first");
         }
 
         await own.ExecuteAsync(new ReleaseNames(service.Name), cancellation);

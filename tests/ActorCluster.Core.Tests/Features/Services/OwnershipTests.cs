@@ -42,6 +42,7 @@ public sealed class OwnershipTests
         Assert.Null(Try(new ClaimNames("stock", [Group, Release], [])));
         Assert.Contains("service 'mail'", Try(new ClaimNames("third", [Release], sharing)));
         Assert.Equal(["stock", "mail"], OwnersOf(Release));
+        Assert.Contains("service 'stock'", Try(new ClaimNames("mail", [Release], [])));
     }
 
     [Fact]

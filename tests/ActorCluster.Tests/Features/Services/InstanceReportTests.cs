@@ -50,6 +50,30 @@ public sealed class InstanceReportTests : ServiceHosts
     }
 
     [Fact]
+    public async Task An_instance_of_a_named_space_reports_a_lost_permission_and_leaves_with_its_space()
+    {
+        using var own = Node.Node.CreateClient();
+        var all = RolePermission.ForPrefix(PermittedAccess.ReadWrite, "+spaces/acme/");
+        await own.Spaces.CreateAsync("acme");
+        await own.Auth.AddUserAsync("root", "secret");
+        await own.Auth.AddUserAsync("shop", "secret");
+        await own.Auth.AddRoleAsync("shop");
+        await own.Auth.GrantRoleAsync("shop", "shop");
+        await own.Auth.GrantPermissionAsync("shop", all);
+        await own.Auth.EnableAsync();
+        Login = "User=shop;Password=secret;Space=acme";
+        await StartAsync("orders", services => services.AddWorkflows(tasks => tasks.AddActivityFunc("a", _ => 1)));
+        await WaitForServiceAsync("orders", service => service is { Space: "acme", State: "working" });
+
+        await own.Auth.RevokePermissionAsync("shop", all.Key, all.End);
+        await WaitForServiceAsync("orders", service => service.Instances is [{ Parts: [{ Cause: "permission" }] }]);
+
+        await own.Spaces.DeleteAsync("acme");
+        await Log.WaitForAsync("has not taken the report of service orders");
+        Assert.Empty(Board.All);
+    }
+
+    [Fact]
     public async Task Routine_reports_and_claims_write_nothing()
     {
         await StartAsync("orders", services => services.AddWorkflows(tasks => tasks.AddActivityFunc("a", _ => 1)));

@@ -5,6 +5,7 @@ using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.Services;
@@ -50,7 +51,8 @@ public sealed class OwnedNamesTests : ServiceHosts
     [Fact]
     public async Task A_takeover_stops_the_running_consumer_and_worker_of_the_old_owner()
     {
-        var old = await StartAsync("old", Consumer("old") + Worker("Release"));
+        // Its own declaration must not take the names back.
+        var old = await StartAsync("old", Consumer("old") + Worker("Release"), service => service.TakeOver(from: "new"));
 
         await StartAsync("new", Consumer("new") + Worker("Release"), service => service.TakeOver(from: "old"));
 
@@ -60,6 +62,35 @@ public sealed class OwnedNamesTests : ServiceHosts
         await Cluster.Topics.PublishAsync("placed", [.. Enumerable.Range(1, 20).Select(key => NewEvent.Of("Placed", $"{key}", key))]);
         await Eventually.HoldsAsync("all events are handled", () => _handled.Count == 20);
         Assert.All(_handled, service => Assert.Equal("new", service));
+    }
+
+    [Fact]
+    public async Task A_start_that_fails_takes_no_name_over()
+    {
+        await StartAsync("old", Consumer("old") + Worker("Release"));
+        await StartAsync("third", Worker("Print"));
+        var all = Consumer("new") + Worker("Release");
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync("new", all + Worker("Print"), TakeOver));
+        var crash = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync("new", all + (services => services.AddHostedService(_ => new Migration(Cluster))), TakeOver));
+
+        Assert.Equal("the migration has failed", crash.Message);
+        Assert.Equal(2, (await WaitForServiceAsync("old", service => service.State == "working")).Names.Count);
+
+        static void TakeOver(ActorClusterServiceOptions service) => service.TakeOver(from: "old");
+    }
+
+    [Fact]
+    public async Task An_owner_whose_start_has_failed_is_listed_and_can_be_retired()
+    {
+        await StartAsync("stock", Consumer("stock"));
+        var failing = Consumer("mail") + Worker("Send") + (services => services.AddHostedService(_ => new Connected(Node.Node)));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync("mail", failing));
+
+        await WaitForServiceAsync("mail", service => service is { State: "unknown", Instances: [], Names: ["activity 'Send'"] });
+        await RetireAsync("mail");
+        await StartAsync("other", Worker("Send"));
     }
 
     [Theory]
@@ -75,6 +106,31 @@ public sealed class OwnedNamesTests : ServiceHosts
 
     private Action<IServiceCollection> Consumer(string service) =>
         services => services.AddSingleton<Action>(() => _handled.Enqueue(service)).AddConsumer<Handler>("placed", "orders");
+
+    /// <summary>Fails the host's start, after calls that give the worker the time to connect.</summary>
+    private sealed class Migration(IActorCluster cluster) : IHostedService
+    {
+        public async Task StartAsync(CancellationToken cancellationToken)
+        {
+            for (var step = 0; step < 50; step++)
+            {
+                await cluster.Keys.PutAsync("migration", $"{step}", cancellationToken);
+            }
+
+            throw new InvalidOperationException("the migration has failed");
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    /// <summary>Holds the host's start until a worker is connected.</summary>
+    private sealed class Connected(ClusterNode node) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) =>
+            Eventually.HoldsAsync("the worker is connected", () => !node.Replica.WorkflowService.Sessions.IsEmpty);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 
     private sealed class Handler(Action note) : ITopicHandler<int>
     {

@@ -50,7 +50,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
         var isSupported = await log.IsSupportedAsync(cancellation);
-        _admission = new(claim, isSupported);
+        _admission = new(ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served), isSupported);
         return isSupported ? worker with { Defaults = identity.Defaults } : worker;
     }
 
@@ -103,7 +103,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     {
         try
         {
-            await ClaimAsync(admission.Claim, Consistency.Local, cancellation);
+            await ClaimAsync(admission.Renewal, Consistency.Local, cancellation);
             if (!admission.IsSupported && await log.IsSupportedAsync(cancellation))
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "all members are upgraded: connect again, with the service's defaults");
@@ -127,5 +127,5 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         }
     }
 
-    private sealed record Admission(ClaimNames Claim, bool IsSupported);
+    private sealed record Admission(ClaimNames Renewal, bool IsSupported);
 }
