@@ -94,7 +94,7 @@ groups:
         expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
         annotations:
           summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
-      - alert: ServiceDown
+      - alert: NoWorkingInstance
         expr: max by (service, space) (actorcluster_service_state{state="down"}) > 0
         for: 15s
         annotations:
