@@ -6,7 +6,9 @@ import { h } from './dom.js';
 import { counted, number, visible } from './format.js';
 import { badge, code, empty, folded, heading, table } from './parts.js';
 
-const tones = { working: 'good', degraded: 'busy', stopping: 'busy', failing: 'bad', silent: 'bad', down: 'bad' };
+const tones = { working: 'good', degraded: 'warn', stopping: 'busy', failing: 'bad', silent: 'bad', down: 'bad' };
+
+const mildCauses = { check: 'busy', work: 'warn' };
 
 const stateBadge = state => badge(state, tones[state] ?? 'plain');
 
@@ -17,21 +19,21 @@ function partBadge({ cause }) {
     return badge('ok', 'good');
   }
 
-  return badge(cause, cause === 'check' || cause === 'work' ? 'busy' : 'bad');
+  return badge(cause, mildCauses[cause] ?? 'bad');
 }
 
 const part = each => h('div', { 'data-key': `${each.kind} ${each.name}` },
   partBadge(each), ` ${each.kind} `, code(each.name), each.problem && h('div', {}, folded(each.problem)));
 
 const instanceTable = instances => table([
-  ['Instance', each => code(each.id)],
+  ['Instance', each => h('b', {}, visible(each.id))],
   ['State', each => stateBadge(each.state)],
   ['Build', each => [code(each.build), h('div', {}, h('small', {}, visible(`packages ${each.release}, defaults ${each.defaults}`)))]],
   ['Reported', each => `${number(Math.floor(each.reportAgeMs / 1000))} s ago`],
   ['Parts', each => isAbsent(each) ? '–' : each.parts.map(part), 'text'],
-], instances, each => each.id);
+], instances.toSorted((one, other) => isAbsent(one) - isAbsent(other)), each => each.id);
 
-const nameList = names => names.length > 0 && h('details', { 'data-key': 'names' },
+const nameList = names => names.length > 0 && h('details', { 'class': 'more', 'data-key': 'names' },
   h('summary', {}, `Owns ${counted(names.length, 'name')}`),
   h('ul', {}, names.map(name => h('li', {}, visible(name)))));
 
