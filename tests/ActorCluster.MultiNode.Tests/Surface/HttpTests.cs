@@ -19,6 +19,10 @@ public sealed class HttpTests
     private const string Refused =
         """{"name": "s", "steps": [{"name": "a", "action": {"url": "http://NODE/v1/nothing", "breaker": "b"}}]}""";
 
+    private const string Report = """
+        "build": "1", "release": "0.10.0", "defaults": "0.10", "silenceTimeoutMs": 30000, "parts": [{"kind": "worker", "name": "w"}]
+        """;
+
     private const string Data = "data: ";
 
     /// <summary>Fields that are other each time: only their kind is held.</summary>
@@ -26,6 +30,7 @@ public sealed class HttpTests
     [
         "name", "role", "leader", "clusterId", "memberId", "term", "index", "last", "commit", "applied", "revision", "base", "snapshot",
         "at", "until", "busyUntil", "ageMs", "atUnixMs", "dueUnixMs", "startedUnixMs", "changedUnixMs", "error", "node", "nodes", "ballot", "accepted",
+        "reportAgeMs",
     ];
 
     private static readonly (string Request, string? Body, string? Header)[] Requests =
@@ -87,6 +92,13 @@ public sealed class HttpTests
         ("POST /v1/sagas/s-2/signal?name=a", "{}", null),
         ("POST /v1/sagas/s-2/mend", """{"input": {"a": 2}}""", null),
         ("DELETE /v1/sagas/s-2", null, null),
+        ("PUT /v1/topics/t/groups/g/owner", """{"service": "a"}""", null),
+        ("PUT /v1/topics/t/groups/g/owner", """{"service": "b", "agreements": [{"service": "a", "isTakeover": true, "names": []}]}""",
+            null),
+        ("PUT /v1/services/b/instances/i", $$"""{"stage": "running", {{Report}}}""", null),
+        ("GET /v1/services", null, null),
+        ("PUT /v1/services/b/instances/i", $$"""{"stage": "stopped", {{Report}}}""", null),
+        ("DELETE /v1/services/b?reason=c", null, null),
     ];
 
     [Fact]
