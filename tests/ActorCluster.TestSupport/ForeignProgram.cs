@@ -16,6 +16,9 @@ public static class ForeignProgram
     /// <summary>Debian keeps PostgreSQL's programs off the path, in a folder for each version.</summary>
     private const string DebianPostgres = "/usr/lib/postgresql";
 
+    /// <summary>Debian installs PgBouncer there, and only root has that folder on its path.</summary>
+    private const string DebianDaemons = "/usr/sbin";
+
     /// <summary>Another Python on the path does not see Debian's modules.</summary>
     private const string DebianPython = "/usr/bin/python3";
 
@@ -43,7 +46,7 @@ public static class ForeignProgram
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
         "etcd3" or "kafkajs" or "oidc-provider" => WhyModuleIsMissing(name),
-        "kcat" => WhyMissing(name, name),
+        "kcat" or "pgbouncer" => WhyMissing(name, name),
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
@@ -55,8 +58,8 @@ public static class ForeignProgram
         "systemd-analyze" => WhyMissing(name, "systemd"),
         "wine" => WhyMissing(name, "wine wine64")
             ?? (File.Exists(WindowsDotnet) ? null : "WINDOWS_DOTNET does not name a dotnet.exe (see tests/README.md)"),
-        "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" or "weed" or "azurite-blob" =>
-            Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
+        "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" or "weed" or "azurite-blob"
+            or "prometheus" => Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
     });
@@ -109,7 +112,8 @@ public static class ForeignProgram
             ? Directory.GetDirectories(DebianPostgres).OrderDescending().Select(version => Path.Combine(version, "bin"))
             : [];
         var file = OperatingSystem.IsWindows() ? $"{program}.exe" : program;
-        return packaged.Concat(FullPath.Split(Path.PathSeparator)).Select(each => Path.Combine(each, file)).FirstOrDefault(File.Exists);
+        var folders = packaged.Concat(FullPath.Split(Path.PathSeparator)).Append(DebianDaemons);
+        return folders.Select(each => Path.Combine(each, file)).FirstOrDefault(File.Exists);
     }
 
     private static string? WhyMissing(string program, string package) =>

@@ -8,7 +8,14 @@ public sealed class TheoryNeedingAttribute : TheoryAttribute, INeedsProgram
 {
     private readonly string _program;
 
-    public TheoryNeedingAttribute(string program) => (_program, Skip) = (program, ForeignProgram.WhyUnusable(program));
+    public TheoryNeedingAttribute(string program, params string[] otherPrograms)
+    {
+        _program = program;
+        OtherPrograms = otherPrograms;
+        Skip = otherPrograms.Prepend(program).Select(ForeignProgram.WhyUnusable).FirstOrDefault(reason => reason is not null);
+    }
+
+    public IReadOnlyList<string> OtherPrograms { get; }
 
     public string ProgramFor(object?[] arguments) => _program;
 }

@@ -20,6 +20,10 @@ internal sealed class ChildProgram : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
+    public int Id => _process.Id;
+
+    public bool HasEnded => _process.HasExited;
+
     public string Output => string.Join('\n', _lines);
 
     public void AssertRuns() => Assert.False(_process.HasExited, Output);

@@ -1,6 +1,7 @@
 using ActorCluster.MultiNode.Tests.EntityFrameworkCore;
 using ActorCluster.MultiNode.Tests.Faults.Accounts;
 using ActorCluster.MultiNode.Tests.Kafka;
+using ActorCluster.MultiNode.Tests.Services.Shop;
 using Serilog;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -21,6 +22,11 @@ internal static class Program
         if (arguments is [AccountProgram.Command, var nodes, var database])
         {
             return await AccountProgram.RunAsync(nodes, database);
+        }
+
+        if (arguments is [ShopHost.Command, var url, var cluster, var postgres])
+        {
+            return await ShopHost.RunAsync(url, cluster, postgres);
         }
 
         if (arguments is [CountingApplication.Command, var brokers, var stateFolder])

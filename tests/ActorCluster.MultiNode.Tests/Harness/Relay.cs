@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
+namespace ActorCluster.MultiNode.Tests.Harness;
 
-/// <summary>Stands between an application and a node's client address, and loses what a test tells it to.</summary>
+/// <summary>Stands between an application and a server, and loses what a test tells it to.</summary>
 internal sealed class Relay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -28,6 +28,9 @@ internal sealed class Relay : IDisposable
 
     public void LoseAll() => _mode = _mode with { Requests = false, Answers = false };
 
+    /// <summary>Closes all connections, and each new one at once.</summary>
+    public void Refuse() => Interlocked.Exchange(ref _mode, new Mode(false, false) { Accepts = false }).Ended.SetResult();
+
     /// <summary>Closes the connections that have lost something.</summary>
     public void Mend() => Interlocked.Exchange(ref _mode, new Mode(true, true)).Ended.SetResult();
 
@@ -51,7 +54,11 @@ internal sealed class Relay : IDisposable
     {
         using var client = await _listener.AcceptSocketAsync();
         _ = AcceptAsync();
-        var ended = _mode.Ended;
+        if (_mode is not { Accepts: true, Ended: var ended })
+        {
+            return;
+        }
+
         using var node = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = client.NoDelay = true };
         await node.ConnectAsync(_target);
         await Task.WhenAny(
@@ -62,6 +69,8 @@ internal sealed class Relay : IDisposable
 
     private sealed record Mode(bool Requests, bool Answers)
     {
+        public bool Accepts { get; init; } = true;
+
         public TaskCompletionSource Ended { get; } = new();
     }
 }

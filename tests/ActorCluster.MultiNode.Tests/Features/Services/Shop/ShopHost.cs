@@ -1,0 +1,77 @@
+extern alias Template;
+
+using System.Collections.Concurrent;
+using ActorCluster.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using OrderDb = Template::OrderDb;
+using OrderService = Template::OrderService;
+
+namespace ActorCluster.MultiNode.Tests.Services.Shop;
+
+/// <summary>
+/// The project template's service as a process, with its own registration and defaults. It uses a cluster and PostgreSQL, and a bank that
+/// a test can hold up. It ends with its input, and so with its parent.
+/// </summary>
+internal static class ShopHost
+{
+    public const string Command = "shop";
+
+    public static async Task<int> RunAsync(string url, string cluster, string postgres)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls(url);
+        builder.Logging.AddSimpleConsole(lines => lines.TimestampFormat = "HH:mm:ss.fff ")
+            .AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None)
+            .AddFilter("Microsoft.DurableTask", LogLevel.Warning);
+        var bank = new SlowBank();
+        var services = builder.Services.AddRoutingCore().AddActorClusterClient(cluster);
+        Template::Registration.AddOrders(services, connectionString: "");
+        services.Remove(services.First(useSqlite => useSqlite.ServiceType == typeof(IDbContextOptionsConfiguration<OrderDb>)));
+        services.ConfigureDbContext<OrderDb>(db => db.UseNpgsql(postgres)).AddSingleton<Template::Bank>(bank);
+
+        await using var app = builder.Build();
+        app.MapPost("/orders/{id}", async (string id, OrderService orders) =>
+            await orders.PlaceAsync(id, new("tea", 5)) ? Results.Ok() : Results.Conflict());
+        app.MapGet("/paid", async (OrderService orders, CancellationToken stop) =>
+            (await orders.ListAsync(stop: stop)).Where(order => order.Status == "paid").Select(order => order.Id));
+        app.MapPost("/bank/hold/{prefix}", bank.Hold);
+        app.MapPost("/bank/release", bank.Release);
+        app.MapGet("/bank/held", () => bank.Held);
+        await app.StartAsync();
+        await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
+        return 0;
+    }
+
+    private sealed class SlowBank : Template::Bank
+    {
+        private readonly ConcurrentDictionary<string, uint> _held = [];
+        private volatile Delay? _delay;
+
+        public ICollection<string> Held => _held.Keys;
+
+        /// <summary>From now on, the charges of orders with this prefix wait.</summary>
+        public void Hold(string prefix) => _delay = new(prefix, new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+        public void Release() => _delay?.Ended.TrySetResult();
+
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        {
+            if (_delay is { } delay && idempotencyKey.StartsWith(delay.Prefix, StringComparison.Ordinal))
+            {
+                _held[idempotencyKey] = total;
+                await delay.Ended.Task;
+                _held.TryRemove(idempotencyKey, out _);
+            }
+
+            return await base.ChargeAsync(idempotencyKey, total);
+        }
+
+        private sealed record Delay(string Prefix, TaskCompletionSource Ended);
+    }
+}
