@@ -9,7 +9,7 @@ namespace ActorCluster.Benchmarks;
 /// <summary>
 /// <c>chaos</c>: three to five node processes under load, one fault after the other, and a check of what the clients of the log, of registers and of a shared counter have recorded after each. With root, every node has a
 /// network namespace of its own, and the network is cut too, and disks fill up. Snapshots are taken and sent all the time.
-/// Two instances of an application with accounts run throughout, and are killed and frozen too.
+/// Two instances of an application with accounts run throughout, and have faults of their own.
 /// </summary>
 internal static class ChaosCommand
 {
@@ -56,26 +56,29 @@ internal static class ChaosCommand
     private static async Task<int> RunAsync(
         TimeSpan length, int seed, int clients, string only, string settings, CancellationToken cancellation)
     {
-        var network = NamespaceNetwork.IsPossible ? new NamespaceNetwork(3 + Spares) : null;
+        var network = NamespaceNetwork.IsPossible ? new NamespaceNetwork(3 + Spares, AccountDeployment.Names.Count) : null;
         Console.WriteLine(network is null ? "without root: no cuts of the network, no full disk" : "a network namespace for each node");
         var random = new Random(seed);
         var clock = Stopwatch.StartNew();
         var (rounds, operations, unanswered) = (0, 0L, 0L);
         var answered = Levels.ToDictionary(level => level, _ => 0L);
         await using var cluster = await FaultCluster.StartAsync(network, settings, Spares, servesKafka: true);
-        await using var deployment = new AccountDeployment(cluster);
+        await using var deployment = new AccountDeployment(cluster, network);
         await deployment.StartAsync();
-        Fault[] faults = [.. Fault.Of(network).Concat(deployment.Faults).Where(each => each.Name.Contains(only, StringComparison.Ordinal))];
+        using var services = new ServiceFaults(cluster, deployment, network);
+        Fault[] faults = [.. Fault.Of(network).Concat(deployment.Faults).Concat(services.All).Where(each => each.Name.Contains(only, StringComparison.Ordinal))];
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
         {
             var fault = faults[rounds % faults.Length == 0 ? Shuffle(faults, random) : rounds % faults.Length];
             using var accounts = deployment.StartLoad((seed * MaxRounds) + rounds);
+            var broken = await StrikeWithLoginsAsync(accounts, fault, random);
+            if (broken is not null) return await ReportAsync($"{fault.Name}: {broken}", [], cluster, deployment);
             using var orders = await OrderLoad.StartAsync(cluster, rounds);
             var kafka = await KafkaLoad.StartAsync(cluster, rounds);
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
-            var broken = await StrikeAsync(cluster, load, accounts, fault, random);
+            broken = await StrikeAsync(cluster, load, accounts, fault, random);
             try
             {
                 broken ??= await Verdicts.FirstBrokenAsync(
@@ -93,16 +96,42 @@ internal static class ChaosCommand
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
             Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; {(broken is null ? "ok" : "BROKEN")}");
             foreach (var error in load.Errors.Take(ErrorsShown)) Console.WriteLine($"      {error}");
-            if (broken is null) continue;
-            var report = Path.Combine(Path.GetTempPath(), $"actorcluster-chaos-{Environment.ProcessId}.txt");
-            await File.WriteAllTextAsync(report, $"{broken}\n\n{string.Join('\n', load.Errors)}\n\n{cluster.Log}\n\n{deployment.Log}", CancellationToken.None);
-            Console.WriteLine($"{broken}\nwhat the nodes and instances have printed: {report}");
-            return 1;
+            if (broken is not null) return await ReportAsync(broken, load.Errors, cluster, deployment);
         }
 
         Console.WriteLine($"reads answered: {string.Join(", ", Levels.Select(level => $"{level.ToString().ToLowerInvariant()} {answered[level]}"))}");
         Console.WriteLine($"{rounds} rounds, {operations} operations, {unanswered} without an answer, {cluster.SnapshotsReceived} snapshots sent to nodes that were away; every promise was kept");
         return 0;
+    }
+
+    /// <returns>The exit code.</returns>
+    private static async Task<int> ReportAsync(
+        string broken, IEnumerable<string> errors, FaultCluster cluster, AccountDeployment deployment)
+    {
+        var report = Path.Combine(Path.GetTempPath(), $"actorcluster-chaos-{Environment.ProcessId}.txt");
+        await File.WriteAllTextAsync(report, $"{broken}\n\n{string.Join('\n', errors)}\n\n{cluster.Log}\n\n{deployment.Log}");
+        Console.WriteLine($"{broken}\nwhat the nodes and instances have printed: {report}");
+        return 1;
+    }
+
+    /// <summary>What was broken, in words; null where nothing was.</summary>
+    private static async Task<string?> StrikeWithLoginsAsync(AccountLoad accounts, Fault fault, Random random)
+    {
+        if (fault.StrikeWithLoginsAsync is not { } strike)
+        {
+            return null;
+        }
+
+        try
+        {
+            await accounts.WhenAnsweredAsync(20);
+            await strike(random);
+            return null;
+        }
+        catch (Exception e) when (e is Xunit.Sdk.XunitException or Client.ActorClusterException)
+        {
+            return e.Message;
+        }
     }
 
     private static int Shuffle(Fault[] faults, Random random)

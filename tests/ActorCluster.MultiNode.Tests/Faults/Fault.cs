@@ -30,6 +30,9 @@ internal sealed record Target(FaultCluster Cluster, Workload Load, Random Random
 /// <param name="StrikeAsync">Lets it happen.</param>
 internal sealed record Fault(string Name, Func<Target, Task> StrikeAsync)
 {
+    /// <summary>For a fault that needs authentication: <c>chaos</c> runs it before it starts the loads that have no login.</summary>
+    public Func<Random, Task>? StrikeWithLoginsAsync { get; init; }
+
     /// <summary>Those that a cluster can have, by where it runs, and as whom.</summary>
     public static IReadOnlyList<Fault> Of(NamespaceNetwork? network) =>
     [

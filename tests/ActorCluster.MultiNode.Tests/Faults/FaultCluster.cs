@@ -102,10 +102,10 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     public ClusterClient Client(string endpoint) => new([endpoint], CallsEndWithin, network is null ? null : network.OpenSocket);
 
     /// <summary>The client library's calls to one node, or to all that are or may become members. They outlast any one fault.</summary>
-    public ClusterCalls Calls(FaultNode? only = null) => new(
+    public ClusterCalls Calls(FaultNode? only = null, Credentials? login = null) => new(
         [.. (only is null ? all : [only]).Select(node => node.Client)],
         TimeSpan.FromMinutes(1),
-        Credentials.None,
+        login ?? Credentials.None,
         network is null ? null : network.OpenSocket,
         followsLeaders: true);
 

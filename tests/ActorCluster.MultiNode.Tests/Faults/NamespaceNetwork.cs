@@ -17,19 +17,22 @@ internal sealed partial class NamespaceNetwork : IDisposable
 
     private readonly string name = $"ac{Environment.ProcessId}x{Interlocked.Increment(ref made)}";
     private readonly int count;
+    private readonly int places;
     private readonly HashSet<(int From, int To)> cuts = [];
 
     /// <param name="nodes">How many nodes it is for.</param>
-    public NamespaceNetwork(int nodes)
+    /// <param name="applications">Further places, numbered after the nodes. Isolating a node does not cut them off.</param>
+    public NamespaceNetwork(int nodes, int applications = 0)
     {
         count = nodes;
+        places = nodes + applications;
         try
         {
             Run("netns", "add", Hub);
             Run("-n", Hub, "link", "add", "br0", "type", "bridge");
             Run("-n", Hub, "addr", "add", "10.77.0.254/24", "dev", "br0");
             Run("-n", Hub, "link", "set", "br0", "up");
-            for (var i = 0; i < nodes; i++) Join(i);
+            for (var i = 0; i < places; i++) Join(i);
         }
         catch (InvalidOperationException)
         {
@@ -42,6 +45,8 @@ internal sealed partial class NamespaceNetwork : IDisposable
     public static bool IsPossible => ForeignProgram.WhyUnusable("ip") is null;
 
     private string Hub => name + "h";
+
+    public int PlaceOfApplication(int number) => count + number;
 
     public string AddressOf(int node) => $"10.77.0.{node + 1}";
 
@@ -109,7 +114,7 @@ internal sealed partial class NamespaceNetwork : IDisposable
 
     public void Dispose()
     {
-        for (var i = 0; i < count; i++) TryRun("netns", "del", Of(i));
+        for (var i = 0; i < places; i++) TryRun("netns", "del", Of(i));
         TryRun("netns", "del", Hub);
     }
 

@@ -27,13 +27,16 @@ internal sealed record AccountSettings(PlantedBug Bug);
 internal static class AccountApplication
 {
     public const string Group = "books";
+    public const string Service = "accounts";
 
     public static bool BankAccepts(int amount) => amount % 3 != 0;
+
+    public static string ConnectionTo(string file) => $"Data Source={file};Pooling=false";
 
     /// <returns>The connection string.</returns>
     public static string CreateDatabase(string file)
     {
-        var connection = $"Data Source={file};Pooling=false";
+        var connection = ConnectionTo(file);
         using var db = new AccountDb(new DbContextOptionsBuilder<AccountDb>().UseSqlite(connection).Options);
         db.Database.EnsureCreated();
         return connection;
@@ -41,6 +44,8 @@ internal static class AccountApplication
 
     public static void AddAccounts(this IServiceCollection services, string connection, PlantedBug bug = PlantedBug.None)
     {
+        // The shortest timeout lets more faults take an instance's work away.
+        services.AddActorClusterService(Service, ReleaseDefaults.V0_10, service => service.SilenceTimeout = TimeSpan.FromSeconds(10));
         services.AddAggregate<Account>().AddAggregate<MutableAccount>();
         services.AddConsumer<Bookkeeper>(Group, consumer =>
         {

@@ -7,6 +7,10 @@ namespace ActorCluster.MultiNode.Tests.Faults.Accounts;
 /// <summary>Two processes of the <see cref="AccountApplication"/> with one database, and the faults that can strike them.</summary>
 internal sealed class AccountDeployment : IAsyncDisposable
 {
+    public const string Password = "secret";
+
+    private const string DatabaseFile = "accounts.db";
+
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(150);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-accounts-");
@@ -14,18 +18,35 @@ internal sealed class AccountDeployment : IAsyncDisposable
     private readonly ActorClusterClient _client;
     private readonly AccountProcess[] _instances;
 
-    public AccountDeployment(FaultCluster cluster)
+    /// <param name="cluster">The nodes.</param>
+    /// <param name="network">The cluster's network, with a place for each instance; null if the nodes are on loopback.</param>
+    public AccountDeployment(FaultCluster cluster, NamespaceNetwork? network = null)
     {
         _client = new(cluster.Calls());
-        var connection = AccountApplication.CreateDatabase(Path.Combine(_folder.FullName, "accounts.db"));
-        string[] arguments = [typeof(AccountProgram).Assembly.Location, AccountProgram.Command, cluster.Endpoints, connection];
-        var start = new ProcessStartInfo("dotnet", arguments);
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        _instances = [InstanceOf("a"), InstanceOf("b")];
+        Directory.CreateDirectory(DatabaseFolder);
+        AccountApplication.CreateDatabase(Path.Combine(DatabaseFolder, DatabaseFile));
+        _instances = [.. Names.Select(InstanceOf)];
 
-        AccountProcess InstanceOf(string name) =>
-            new(() => cluster.Inside(() => Process.Start(start)!), line => _log.Enqueue($"instance {name}: {line}"));
+        AccountProcess InstanceOf(string name, int number)
+        {
+            LinkDatabase(name);
+            string[] command =
+            [
+                .. network?.CommandPrefix(network.PlaceOfApplication(number)) ?? [],
+                "dotnet", typeof(AccountProgram).Assembly.Location, AccountProgram.Command,
+                $"Endpoints={cluster.Endpoints};User={name};Password={Password}",
+                AccountApplication.ConnectionTo(Path.Combine(LinkOf(name), DatabaseFile)),
+            ];
+            var start = new ProcessStartInfo(command[0], command[1..]);
+            start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+            return new(() => Process.Start(start)!, line => _log.Enqueue($"instance {name}: {line}"));
+        }
     }
+
+    /// <summary>The instances' names, and their users while authentication is on.</summary>
+    public static IReadOnlyList<string> Names { get; } = ["a", "b"];
+
+    public IReadOnlyList<AccountProcess> Instances => _instances;
 
     public string Log => string.Join('\n', _log);
 
@@ -37,6 +58,13 @@ internal sealed class AccountDeployment : IAsyncDisposable
         new("an instance is frozen briefly", target => FreezeAsync(target, 200, 5000, AnyOf(target))),
         new("each instance is frozen for long", target => FreezeAsync(target, 12_000, 14_000, _instances)),
     ];
+
+    private string DatabaseFolder => Path.Combine(_folder.FullName, "database");
+
+    /// <summary>Each instance reaches the database through a symbolic link of its own, so one can lose it.</summary>
+    public void LinkDatabase(string instance) => Directory.CreateSymbolicLink(LinkOf(instance), DatabaseFolder);
+
+    public void UnlinkDatabase(string instance) => File.Delete(LinkOf(instance));
 
     public Task StartAsync() => StartAsync(_instances);
 
@@ -72,6 +100,8 @@ internal sealed class AccountDeployment : IAsyncDisposable
             await target.LastAsync(500, 1500);
         }
     }
+
+    private string LinkOf(string instance) => Path.Combine(_folder.FullName, instance);
 
     private AccountProcess AnyOf(Target target) => _instances[target.Random.Next(_instances.Length)];
 }

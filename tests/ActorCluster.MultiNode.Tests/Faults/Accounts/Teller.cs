@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -9,6 +10,8 @@ namespace ActorCluster.MultiNode.Tests.Faults.Accounts;
 /// <summary>The code behind the application's endpoints.</summary>
 internal sealed class Teller(IActorCluster cluster, IServiceProvider services, AccountSettings settings) : IAccountInstance
 {
+    private const int CannotOpenDatabase = 14;
+
     private static readonly string[] CodesOfFaults =
         [ErrorCodes.OutcomeUnknown, ErrorCodes.Unavailable, ErrorCodes.TooManyRequests, ErrorCodes.NoSpace, ErrorCodes.Conflict];
 
@@ -29,6 +32,10 @@ internal sealed class Teller(IActorCluster cluster, IServiceProvider services, A
         catch (ActorClusterException failure) when (CodesOfFaults.Contains(failure.Code))
         {
             return new(request.Id, RequestOutcome.Unknown, Error: failure.Message);
+        }
+        catch (SqliteException missing) when (missing.SqliteErrorCode == CannotOpenDatabase && request.Kind == RequestKind.Query)
+        {
+            return new(request.Id, RequestOutcome.Unknown, Error: missing.Message);
         }
         catch (Exception failure)
         {
