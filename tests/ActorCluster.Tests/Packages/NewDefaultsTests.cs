@@ -1,0 +1,122 @@
+using System.Net.Http.Json;
+using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+using Xunit;
+
+namespace ActorCluster.Tests.Packages;
+
+/// <summary>The last release's template, on today's packages, becomes a named service while it has payments in flight.</summary>
+[Collection(nameof(PackagesSpec))]
+[Long(TimeoutMinutes = 20)]
+public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
+{
+    private const string FirstRegistration = "services.AddAggregate<Order>();";
+    private const string AddedLine = """services.AddActorClusterService("orders", ReleaseDefaults.V0_10);""";
+
+    /// <summary>
+    /// Replaces the template's stand-in for another company, because that forgets its charges with the process. While the bank is down, a
+    /// call hangs or fails. So some payments are in an activity, and the others wait for a retry.
+    /// </summary>
+    private const string Bank = """
+        public class Bank
+        {
+            public async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+            {
+                var isDown = File.Exists("bank/down");
+                File.WriteAllText($"bank/{(isDown ? "missed" : "charged")}.{idempotencyKey}.{Guid.NewGuid():N}", "");
+                if (isDown && idempotencyKey.StartsWith("hanging"))
+                {
+                    await Task.Delay(Timeout.Infinite);
+                }
+
+                return isDown ? throw new IOException("the bank is down") : true;
+            }
+        }
+        """;
+
+    private static readonly string[] InFlight = ["failing-1", "failing-2", "hanging-1", "hanging-2"];
+
+    /// <summary>The application, and the client, HTTP and remoting addresses of its node.</summary>
+    private readonly string[] _addresses = [.. LocalCluster.FreePorts(4).Select(port => $"127.0.0.1:{port}")];
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private string _folder = "";
+
+    private string BankFolder => Path.Combine(_folder, "bank");
+
+    public void Dispose() => _http.Dispose();
+
+    [FactNeeding("git")]
+    public async Task Payments_that_began_without_the_new_defaults_are_paid_once_with_them()
+    {
+        _folder = Path.Combine((await LastRelease.ExtractAsync(packed)).TakeTemplate(), "Service");
+        await File.WriteAllTextAsync(Path.Combine(_folder, "Bank.cs"), Bank);
+        Directory.CreateDirectory(BankFolder);
+        using var cluster = new ActorClusterClient(_addresses[1]);
+        await using (var released = await BuildAndStartAsync())
+        {
+            await PlaceAsync("earlier");
+            await WhenPaidAsync(["earlier"]);
+            await File.WriteAllTextAsync(Path.Combine(BankFolder, "down"), "");
+            await Task.WhenAll(InFlight.Select(PlaceAsync));
+            await Eventually.HoldsAsync("each payment has called the bank", () => InFlight.All(order => CountCalls("missed", order) > 0));
+            await Eventually.HoldsAsync("a failed call is repeated", () => CountCalls("missed", "failing-1") > 1);
+            Assert.Empty(await ListServicesAsync(cluster));
+            await released.KillAsync();
+        }
+
+        await AddLineAsync();
+        File.Delete(Path.Combine(BankFolder, "down"));
+        await using var named = await BuildAndStartAsync();
+        await PlaceAsync("later");
+
+        string[] orders = ["earlier", .. InFlight, "later"];
+        await WhenPaidAsync(orders);
+        var service = await Eventually.GetAsync("the service works", async () =>
+            (await ListServicesAsync(cluster)).SingleOrDefault(each => each is { Name: "orders", State: "working" }));
+        Assert.Equal("0.10", Assert.Single(service.Instances).Defaults);
+        await Assert.AllAsync(orders, async order =>
+        {
+            var events = await cluster.Streams.ReadAsync("orders", order).Select(each => each.Type).ToListAsync();
+            Assert.Equal(["OrderPlaced", "OrderPaid"], events);
+            Assert.Equal(1, CountCalls("charged", order));
+        });
+    }
+
+    private static async Task<IReadOnlyList<ServiceReply>> ListServicesAsync(ActorClusterClient cluster) =>
+        (await cluster.Calls.GetAsync(ServiceList.Path, CancellationToken.None)).Read<ServiceList>().Services;
+
+    private int CountCalls(string outcome, string order) => Directory.GetFiles(BankFolder, $"{outcome}.{order}.*").Length;
+
+    private async Task AddLineAsync()
+    {
+        var file = Path.Combine(_folder, "Registration.cs");
+        var source = await File.ReadAllTextAsync(file);
+        Assert.Contains(FirstRegistration, source);
+        await File.WriteAllTextAsync(file, source.Replace(FirstRegistration, $"{AddedLine}\n{FirstRegistration}"));
+    }
+
+    private async Task<BackgroundProgram> BuildAndStartAsync()
+    {
+        await PackedClone.CompileAsync(_folder, "build", "--nologo", "-v", "quiet", $"-p:ActorClusterVersion=[{packed.Version}]");
+        return await BackgroundProgram.StartAsync(
+            "Application started", _folder, "dotnet", "bin/Debug/net10.0/Service.dll", "--urls", $"http://{_addresses[0]}",
+            $"--ActorCluster:Members:n1:Client={_addresses[1]}", $"--ActorCluster:Members:n1:Http={_addresses[2]}",
+            $"--ActorCluster:Members:n1:Remoting={_addresses[3]}");
+    }
+
+    private async Task PlaceAsync(string order)
+    {
+        using var response = await _http.PostAsJsonAsync($"http://{_addresses[0]}/orders/{order}", new { item = "tea", total = 5 });
+        response.EnsureSuccessStatusCode();
+    }
+
+    private Task WhenPaidAsync(string[] orders) => Eventually.HoldsAsync($"{string.Join(", ", orders)} are paid", async () =>
+    {
+        var rows = await _http.GetFromJsonAsync<OrderRow[]>($"http://{_addresses[0]}/orders");
+        return rows!.Where(row => row.Status == "paid").Select(row => row.Id).SequenceEqual(orders);
+    });
+
+    private sealed record OrderRow(string Id, string Status);
+}
