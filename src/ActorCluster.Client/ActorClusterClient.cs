@@ -160,14 +160,28 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(commit);
-        commit.RequireNotOfHandler();
-        var headers = commit.CollectHeaders(Calls);
-        var request = commit.ToRequest(Calls.Values, headers);
-        HandlerLoads.In(Calls.Space)?.Forget(commit.Batches);
-        var calls = await commit.VerifyAsync(Calls, headers, cancellationToken).ConfigureAwait(false);
-        var response = await new Attempts(calls, commit.Repetition) { Call = CommitCall.Route }
-            .RunAsync(node => node.CommitAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false);
-        return CommitResult.Of(request, response);
+        commit.RequireOwnedByCaller();
+        return await new CommitSender(Calls).SendAsync(commit, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc />
+    public Task CommitAsync(Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return CommitAsync(RunAsync, cancellationToken);
+
+        async Task<bool> RunAsync(AtomicCommit commit)
+        {
+            await decide(commit).ConfigureAwait(false);
+            return true;
+        }
+    }
+
+    /// <inheritdoc />
+    public async Task<TResult> CommitAsync<TResult>(Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return await new CommitSender(Calls.Pinned()).RunAsync(decide, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc />

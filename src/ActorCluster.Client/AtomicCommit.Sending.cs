@@ -39,15 +39,28 @@ public sealed partial class AtomicCommit
     /// <summary>Whether the application has left out the ID of this saga or workflow.</summary>
     internal bool IsRandomId(string id) => _randomIds.Contains(id);
 
-    /// <summary>The handler has returned, so a later addition would be lost.</summary>
-    internal void Close() => _isClosed = true;
+    /// <exception cref="InvalidOperationException">The client refuses unchecked appends, and the commit has one.</exception>
+    internal void RequireChecked(ClusterCalls calls)
+    {
+        var guard = AppendGuard.Of(calls);
+        guard.Check(_batches);
+        if (_loadedTwice is var (topic, key))
+        {
+            guard.RefuseSecondLoad(topic, key);
+        }
+    }
 
-    /// <exception cref="InvalidOperationException">A consumer sends this commit, so it would be applied twice.</exception>
-    internal void RequireNotOfHandler()
+    /// <exception cref="InvalidOperationException">The client sends this commit by itself, so it would be applied twice.</exception>
+    internal void RequireOwnedByCaller()
     {
         if (IsOfHandler)
         {
             throw new InvalidOperationException("a handler's commit is applied when the handler returns: do not commit it yourself");
+        }
+
+        if (Loads is not null)
+        {
+            throw new InvalidOperationException("a function's commit is applied when the function returns: do not commit it yourself");
         }
     }
 

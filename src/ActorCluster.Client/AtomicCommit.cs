@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Publishing;
@@ -12,7 +13,7 @@ using P = ActorCluster.Client.Wire.Commits;
 namespace ActorCluster.Client;
 
 /// <summary>
-/// Conditions, key writes, events and starts that <see cref="IActorCluster.CommitAsync"/> applies together or not at all. Each method
+/// Conditions, key writes, events and starts that <c>IActorCluster.CommitAsync</c> applies together or not at all. Each method
 /// adds to this object and returns it. Objects are stored as they are when they are added. Not thread-safe.
 /// </summary>
 /// <example>
@@ -31,12 +32,14 @@ public sealed partial class AtomicCommit
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), AppendCheck> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
     private readonly List<string> _randomIds = [];
+    private readonly Dictionary<(string Topic, string Key), object> _appendedLoads = [];
+    private (string Topic, string Key)? _loadedTwice;
     private bool _startsWorkflows;
     private volatile bool _isClosed;
 
     private delegate Task AppendCheck(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation);
 
-    /// <summary>How many conditions, key writes, publishes and starts were added.</summary>
+    /// <summary>How many conditions, loads, key writes, publishes and starts were added.</summary>
     public int Count => _items.Count;
 
     /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
@@ -87,6 +90,7 @@ public sealed partial class AtomicCommit
     }
 
     /// <summary>Requires that a stream has no new events since it was loaded.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public AtomicCommit IfUnchanged<T>(LoadedStream<T> loaded)
         where T : class? => Append(loaded);
 
@@ -160,33 +164,22 @@ public sealed partial class AtomicCommit
             events = Array.ConvertAll(events, headers.AddTo);
         }
 
-        var index = _batches.Count;
-        Add((request, values) =>
-            request.Publish.Add(RequestOf(_batches[index] with { Events = [.. events.Select(each => each.With(values))] })));
-        _batches.Add(batch with { Events = events });
-        return this;
+        return AddBatch(batch with { Events = events });
     }
 
     /// <summary>
     /// Appends events to a key's stream. The version, from before the commit, is a condition of the whole commit, also without events.
     /// </summary>
     /// <inheritdoc cref="IStreamsClient.AppendAsync" path="/param"/>
-    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events)
-    {
-        var batch = StreamEvents.BatchOf(topic, key, expectedVersion, events);
-        if (events.Length > 0)
-        {
-            return Publish(batch);
-        }
-
-        return expectedVersion is not { } version ? this : Add((request, _) =>
-            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version }));
-    }
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events) =>
+        AddAppend(topic, key, expectedVersion, events, isChecked: false);
 
     /// <summary>
     /// Appends events to a stream that must be unchanged since it was loaded. Committing first applies them to a new copy of the aggregate.
     /// If an <c>Apply</c> throws, so does the commit, and nothing is stored.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public AtomicCommit Append<T>(LoadedStream<T> loaded, params object[] events)
         where T : class?
     {
@@ -194,7 +187,12 @@ public sealed partial class AtomicCommit
         ArgumentNullException.ThrowIfNull(loaded);
         AggregateType<T>.Instance.RequireMethodsFor(events);
         var (topic, key, version, _) = loaded;
-        Append(topic, key, version, events);
+        if (events.Length > 0)
+        {
+            NoteAppendedLoad(topic, key, loaded);
+        }
+
+        AddAppend(topic, key, version, events, isChecked: true);
         _origins.Add(loaded.Origin, "stream", key);
         _origins.AddLog(loaded.Source.Value?.Stream.LogId ?? 0, key);
         _appendChecks[(topic, key, typeof(T))] = (calls, headers, cancellation) => new AggregateLoader<T>(calls, topic, key)
@@ -290,6 +288,19 @@ public sealed partial class AtomicCommit
     }
 
     /// <summary>
+    /// Cancels a workflow instance and its children, as an operator does: their compensations run. An instance that does not exist or has
+    /// ended is passed over. Nodes of release 0.9 refuse the commit.
+    /// </summary>
+    /// <param name="instanceId">The instance's ID.</param>
+    /// <param name="reason">Appears in the instance's status; null for none.</param>
+    public AtomicCommit CancelWorkflow(string instanceId, string? reason = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(instanceId);
+        return Add((request, _) =>
+            request.CancelWorkflows.Add(new P.WorkflowCancel { Id = Checked(instanceId), Reason = Checked(reason) }));
+    }
+
+    /// <summary>
     /// Cancels a key's delayed events of a declared class, if they still wait. Events that this commit delays are not affected.
     /// </summary>
     /// <typeparam name="TEvent">The class, or a base type of several. The types that it upcasts count too.</typeparam>
@@ -333,6 +344,37 @@ public sealed partial class AtomicCommit
             .Select(each => headers?.AddTo(each) ?? each),
     ];
 
+    private AtomicCommit AddBatch(EventBatch batch)
+    {
+        var index = _batches.Count;
+        Add((request, values) =>
+            request.Publish.Add(RequestOf(_batches[index] with { Events = [.. batch.Events.Select(each => each.With(values))] })));
+        _batches.Add(batch);
+        return this;
+    }
+
+    private AtomicCommit AddAppend(string topic, string key, long? expectedVersion, object[] events, bool isChecked)
+    {
+        var batch = StreamEvents.BatchOf(topic, key, expectedVersion, events);
+        if (events.Length > 0)
+        {
+            return Publish(batch with { IsChecked = isChecked });
+        }
+
+        return expectedVersion is not { } version ? this : Add((request, _) =>
+            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version }));
+    }
+
+    /// <summary>A load has none of the commit's events, so a decision on it has missed those that came from elsewhere.</summary>
+    private void NoteAppendedLoad(string topic, string key, object loaded)
+    {
+        var isOfOtherLoad = !_appendedLoads.TryAdd((topic, key), loaded) && !ReferenceEquals(_appendedLoads[(topic, key)], loaded);
+        if (isOfOtherLoad || DecidedStreams.Exists(stream => stream.Topic == topic && stream.Key == key))
+        {
+            _loadedTwice ??= (topic, key);
+        }
+    }
+
     private string NewRandomId()
     {
         _randomIds.Add($"{Guid.NewGuid():N}");
@@ -353,8 +395,8 @@ public sealed partial class AtomicCommit
     {
         if (_isClosed)
         {
-            throw new InvalidOperationException(IsOfHandler
-                ? "the handler has returned, and its commit is closed: await all work that adds to it"
+            throw new InvalidOperationException(IsOfHandler || Loads is not null
+                ? $"the {(IsOfHandler ? "handler" : "function")} has returned, and its commit is closed: await all work that adds to it"
                 : "only the event of an ITopicHandler<T> has a commit");
         }
 

@@ -78,6 +78,24 @@ public interface IActorCluster
     /// <exception cref="OutcomeUnknownException">The commit may have been applied, as a whole.</exception>
     Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Runs a function that decides on aggregates with <c>commit.UpdateAsync</c>, and applies all that it adds to the commit in one log
+    /// entry. If another writer came first, the function runs again with a new commit, up to 100 times. If it throws, nothing is changed.
+    /// </summary>
+    /// <param name="decide">Fills the commit. It must have no other effect, because it can run several times.</param>
+    /// <param name="cancellationToken">Gives up. The commit may be applied nevertheless.</param>
+    /// <exception cref="ActorClusterException">
+    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition stays false, or other writers always came first.
+    /// </exception>
+    /// <exception cref="OutcomeUnknownException">The commit may have been applied, as a whole.</exception>
+    Task CommitAsync(Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot run a function's commit");
+
+    /// <inheritdoc cref="CommitAsync(Func{AtomicCommit, Task}, CancellationToken)"/>
+    /// <returns>The result of the run whose commit was applied.</returns>
+    Task<TResult> CommitAsync<TResult>(Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot run a function's commit");
+
     /// <summary>Queries the read models, which are SQL tables of events.</summary>
     /// <param name="sql">One SELECT.</param>
     /// <param name="level">How fresh the answer must be; null: linearizable.</param>

@@ -16,6 +16,7 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
     {
         null => null,
         CommitInput input => input.ToJson(values, WritesTypedCommits),
+        DecisionInput => DecisionInput.Placeholder,
 
         // The SDK wraps an activity's input in such an array.
         object?[] items when items.GetType() == typeof(object[]) =>

@@ -17,12 +17,11 @@ internal sealed class CommitInput(AtomicCommit commit)
 {
     public AtomicCommit Commit => commit;
 
-    /// <summary>The protobuf message in a base64 string, or else the body of <c>POST /v1/commit</c>.</summary>
-    public string ToJson(ValueSerializer values, bool isTyped)
+    /// <summary>The message of commits.proto, in base64.</summary>
+    public static string MessageOf(AtomicCommit commit, ValueSerializer values)
     {
-        commit.RequireNotOfHandler();
         var request = commit.ToRequest(values);
-        if (isTyped && !commit.HasOwnMessageIds)
+        if (!commit.HasOwnMessageIds)
         {
             // A cluster that takes this form derives the IDs that appends would otherwise pick at random.
             foreach (var each in request.Publish.SelectMany(batch => batch.Events))
@@ -31,7 +30,14 @@ internal sealed class CommitInput(AtomicCommit commit)
             }
         }
 
-        return isTyped ? $"\"{request.ToByteString().ToBase64()}\"" : Encoding.UTF8.GetString(CommitBodies.Of(request).Span);
+        return request.ToByteString().ToBase64();
+    }
+
+    /// <summary>The protobuf message in a base64 string, or else the body of <c>POST /v1/commit</c>.</summary>
+    public string ToJson(ValueSerializer values, bool isTyped)
+    {
+        commit.RequireOwnedByCaller();
+        return isTyped ? $"\"{MessageOf(commit, values)}\"" : Encoding.UTF8.GetString(CommitBodies.Of(commit.ToRequest(values)).Span);
     }
 
     private sealed class Converter : JsonConverter<CommitInput>

@@ -15,14 +15,9 @@ public static class WorkflowExtensions
 
     private const string BreakerTag = "actorcluster.breaker";
 
-    /// <summary>About eight hours of <see cref="PausesWithoutSpace"/>.</summary>
-    private const int MaxAttemptsWithoutSpace = 100;
-
-    private static readonly Backoff PausesWithoutSpace = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
-
     /// <summary>
     /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
-    /// exactly once, and needs no message IDs.
+    /// exactly once, and needs no message IDs. To change an aggregate, use <see cref="DecisionExtensions.UpdateAsync{T}"/>.
     /// </summary>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
@@ -85,11 +80,7 @@ public static class WorkflowExtensions
             }
             catch (ActorClusterException full) when (full.Code == ErrorCodes.NoSpace)
             {
-                if (attempt % MaxAttemptsWithoutSpace != 0)
-                {
-                    await context.CreateTimer(PausesWithoutSpace.After(attempt), CancellationToken.None);
-                }
-                else if (!await OrchestratorState.AskToRetryAsync(context, $"its commit was refused {attempt} times: {full.Message}"))
+                if (!await CommitPauses.WaitAsync(context, attempt, full.Message, needsTime: true))
                 {
                     throw;
                 }

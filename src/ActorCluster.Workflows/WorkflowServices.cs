@@ -69,6 +69,8 @@ public static class WorkflowServices
         services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).PostConfigure<ClusterChannel, ILoggerFactory>(
             (options, channel, logs) => HeaderInterceptor.PutSecond(options.Interceptors, channel, logs));
+        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
+            .PostConfigure<ClusterChannel>((options, channel) => EarlierActivities.PutFirst(options.Interceptors, channel));
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(

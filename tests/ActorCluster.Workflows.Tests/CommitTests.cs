@@ -137,7 +137,7 @@ public sealed class CommitTests(WorkflowHost host)
         var activity = new P.ScheduleTaskAction { Input = "replaced", Tags = { CommitChecks.OptionsFor(commit)!.Tags! } };
         var turn = new P.OrchestratorResponse { Actions = { new P.OrchestratorAction { ScheduleTask = activity } } };
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => CommitChecks.RunAsync(turn, calls: null!, default));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CommitChecks.RunAsync(turn, isGuarded: false, calls: null!, default));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
@@ -7,9 +8,6 @@ namespace ActorCluster.Client.Consumers;
 /// <summary>Runs a handler for one delivery, and applies its commit. It runs the handler again if another writer came first.</summary>
 internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
 {
-    private const int MaxRuns = 100;
-    private const int LongestPauseMs = 200;
-
     private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
 
     private volatile WorkProblem? _obstacle;
@@ -23,29 +21,39 @@ internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
     /// <param name="cancellation">The handler's token.</param>
     public async Task RunAsync(ReceivedEvent received, Func<AtomicCommit, Task> run, NextEvent? next, CancellationToken cancellation)
     {
-        var failedConditions = default(Bytes);
-        for (var runs = 1; ; runs++)
+        using var races = new CommitRaces(time);
+        while (true)
         {
             var commit = await CollectAsync(received, run, cancellation).ConfigureAwait(false);
+            if (await races.WaitIfBusyAsync(commit, cancellation).ConfigureAwait(false))
+            {
+                continue;
+            }
+
             try
             {
                 await ApplyAsync(received, commit, next, cancellation).ConfigureAwait(false);
                 return;
             }
-            catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict && runs < MaxRuns)
+            catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict)
             {
-                // A handler that has read again and still expects the same has lost no race, and would fail for ever.
-                var conditions = commit.DescribeConditions(received.Batch.Calls.Values);
-                if (conditions is not { } expected || expected == failedConditions)
+                var hasLostRace = races.NoteConflict(commit, received.Batch.Calls.Values);
+                var givesUp = races.Losses == CommitRaces.MaxLosses;
+                if (!hasLostRace || (givesUp && commit.LoadCount == 0))
                 {
                     throw;
                 }
 
-                failedConditions = expected;
+                if (givesUp)
+                {
+                    // A decision on the current state cannot be at fault, so the event keeps its attempts.
+                    log.Postponed(received, conflict);
+                    await received.ReleaseAsync(PostponeFor, cancellation).ConfigureAwait(false);
+                    return;
+                }
             }
 
-            var pause = TimeSpan.FromMilliseconds(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * runs * runs)));
-            await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
+            await races.WaitAfterLossAsync(commit, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -58,22 +66,20 @@ internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
 
         async Task RunOnceAsync()
         {
-            var commit = new AtomicCommit { HandlerSpace = received.Space ?? SpaceScope.Default, HeadersOfParts = received.Collector };
-            try
+            var commit = new AtomicCommit
             {
-                var loads = new HandlerLoads(received.Space);
-                await loads.RecordAsync(() => run(commit)).ConfigureAwait(false);
-                foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
-                {
-                    commit.Expect(topic, key, version);
-                }
+                HandlerSpace = received.Space ?? SpaceScope.Default,
+                HeadersOfParts = received.Collector,
+                Loads = received.Batch.Calls is GroupCalls group ? new(group.Cluster, token) : null,
+            };
+            var loads = new HandlerLoads(received.Space);
+            await loads.RecordAsync(() => commit.FillAsync(run)).ConfigureAwait(false);
+            foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
+            {
+                commit.Expect(topic, key, version);
+            }
 
-                last = commit;
-            }
-            finally
-            {
-                commit.Close();
-            }
+            last = commit;
         }
     }
 

@@ -25,7 +25,7 @@ public static class ReceivedEventCommits
     {
         ArgumentNullException.ThrowIfNull(received);
         ArgumentNullException.ThrowIfNull(commit);
-        commit.RequireNotOfHandler();
+        commit.RequireOwnedByCaller();
         return SendAsync(received, commit, next: null, cancellationToken);
     }
 
@@ -50,6 +50,7 @@ public static class ReceivedEventCommits
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
+        commit.RequireChecked(calls);
         var headers = commit.CollectHeaders(calls, received.Headers);
         var request = commit.ToRequest(calls.Values, headers);
         ids?.WriteInto(request, commit);
@@ -90,6 +91,10 @@ public static class ReceivedEventCommits
         catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "raiseEvents", "cancelDelayed"))
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
+        }
+        catch (ActorClusterException unknown) when (request.CancelWorkflows.Count > 0 && ErrorTexts.IsUnknownCommitPart(unknown))
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, "CancelWorkflow needs release 0.10: upgrade the nodes");
         }
         finally
         {

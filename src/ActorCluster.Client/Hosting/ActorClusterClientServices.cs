@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
@@ -83,6 +84,10 @@ public static class ActorClusterClientServices
                 var cache = state.Get<AggregateCache>();
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
                 HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
+                if (NewDefaults.Of(provider).RefusesUncheckedAppends)
+                {
+                    state.Get<AppendGuard>().TurnOn(provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class)));
+                }
             }
 
             return cluster;

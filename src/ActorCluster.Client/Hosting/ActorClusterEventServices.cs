@@ -46,6 +46,11 @@ public static class ActorClusterEventServices
         var type = AggregateType<T>.Unchecked;
         var mistakes = type.Topic is null ? [.. type.Mistakes, AggregateType<T>.NoTopic] : type.Mistakes;
         DeclarationChecks.Add(services, type.Declaration, mistakes, warnings => warnings.Announce<T>());
+        if (type is { Topic: { } topic, Mistakes.Count: 0 })
+        {
+            services.AddSingleton(new RegisteredAggregate(topic, typeof(T), type.DescribePassedOver));
+        }
+
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());
         return services;
     }

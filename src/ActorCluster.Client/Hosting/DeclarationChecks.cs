@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
@@ -18,6 +19,10 @@ internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLife
     {
         var registrations = services.GetServices<Registration>().ToList();
         var mistakes = registrations.SelectMany(each => each.Mistakes).ToList();
+        if (NewDefaults.Of(services).RequiresEachEvent)
+        {
+            mistakes.AddRange(services.GetServices<RegisteredAggregate>().SelectMany(each => each.DescribePassedOver()));
+        }
 
         // A mock or a decorator does not tell its JSON options, whose converters may read any class.
         if (services.GetService<IActorCluster>() is ActorClusterClient client)

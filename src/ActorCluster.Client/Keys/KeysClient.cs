@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -7,6 +8,7 @@ using Google.Protobuf;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IKeysClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class KeysClient : IKeysClient
 {
     private const int PageSize = 200;

@@ -7,9 +7,11 @@ internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
     CommitSagaBody[]? Start = null, CommitWorkflowBody[]? StartWorkflows = null,
     StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null,
-    RaiseEventBody[]? RaiseEvents = null, CancelDelayedBody[]? CancelDelayed = null);
+    RaiseEventBody[]? RaiseEvents = null, CancelDelayedBody[]? CancelDelayed = null, CancelWorkflowBody[]? CancelWorkflows = null);
 
 internal sealed record RaiseEventBody(string Id, string Name, JsonElement? Data = null);
+
+internal sealed record CancelWorkflowBody(string Id, string? Reason = null);
 
 internal sealed record CancelDelayedBody(string Topic, string Key, string? Type = null);
 
@@ -32,3 +34,9 @@ internal sealed record CommitSagaBody(
 internal sealed record CommitWorkflowBody(
     string Name, string? Id = null, JsonElement? Input = null, string? Version = null, string? Traceparent = null,
     string? Tracestate = null);
+
+/// <summary>The outcome of a workflow's decisions. The input of the step has it as the member <c>decided</c>.</summary>
+/// <param name="Commit">The message of commits.proto in base64; empty if the decisions have neither read nor changed anything.</param>
+/// <param name="Result">The step's result if the commit is applied, as the worker's converter has written it.</param>
+/// <param name="Refusal">The exception of a decision: the name of its class, a colon and its message. The step then fails.</param>
+internal sealed record DecidedCommitBody(string? Commit = null, string? Result = null, string? Refusal = null);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -5,6 +6,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IReadModelsClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadModelsClient : IReadModelsClient
 {
     internal const string ListPath = "/v1/read-models";

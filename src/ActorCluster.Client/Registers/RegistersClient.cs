@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -5,6 +6,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IRegistersClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegistersClient : IRegistersClient
 {
     private readonly ClusterCalls _calls;

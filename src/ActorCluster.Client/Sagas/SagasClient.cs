@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
@@ -7,6 +8,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ISagasClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SagasClient : ISagasClient
 {
     internal const string Route = "/v1/sagas";

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -5,6 +6,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ISharedClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SharedClient : ISharedClient
 {
     private const string Route = "/v1/shared";

@@ -44,6 +44,9 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     /// <summary>Groups and webhooks pass over the event once it has been in its topic for this long; null: never.</summary>
     public TimeSpan? ExpiresAfter { get; init; }
 
+    /// <summary>Null unless the event was named by its object's class.</summary>
+    internal Type? EventClass => Class.Value;
+
     private Attached<CapturedValue> Source { get; init; }
 
     /// <summary>The class that has named the event. Its header stays when the application sets its own.</summary>

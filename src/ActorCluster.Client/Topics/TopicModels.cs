@@ -18,6 +18,15 @@ public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Even
     /// <summary>The same after a delay, by the cluster's clock.</summary>
     public TimeSpan? Delay { get; init; }
 
+    /// <summary>
+    /// Lets the batch into an aggregate's topic without a decision or an <c>Apply</c>, and its declared events into another topic. A
+    /// service with the defaults of release 0.10 refuses both otherwise. An event that <c>Apply</c> rejects makes its stream unloadable.
+    /// </summary>
+    public bool IsUnchecked { get; init; }
+
+    /// <summary>Whether the events are tried on their aggregate, at the expected version.</summary>
+    internal bool IsChecked { get; init; }
+
     /// <summary>Whether the client has chosen all message IDs, and the application none.</summary>
     internal bool HasRandomIds { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Legacy.Topics;
@@ -10,6 +11,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ITopicsClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class TopicsClient : ITopicsClient
 {
     private readonly ClusterCalls _calls;
@@ -35,13 +37,15 @@ public sealed partial class TopicsClient : ITopicsClient
 
         // A collection that changes between two looks would move the offsets of other callers.
         events = Written(events, EventHeaders.Of(_calls).Collect());
-        HandlerLoads.In(_calls.Space)?.Forget([new EventBatch(topic, events)]);
+        EventBatch[] batches = [new(topic, events)];
+        AppendGuard.Of(_calls).Check(batches);
+        HandlerLoads.In(_calls.Space)?.Forget(batches);
 
         // A request belongs to one trace, and to one run of a test's fault mode.
         var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
             || _calls.Faults is { IsInRun: true };
         return isAlone
-            ? (await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false)).LastOffset
+            ? (await PublishBatchAsync(batches[0], cancellationToken).ConfigureAwait(false)).LastOffset
             : await _publishes.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);
     }
 
@@ -111,6 +115,7 @@ public sealed partial class TopicsClient : ITopicsClient
     {
         var headers = EventHeaders.Of(_calls).Collect();
         EventBatch[] written = [.. batches.Select(each => each with { Events = Written(each.Events, headers) })];
+        AppendGuard.Of(_calls).Check(written);
         HandlerLoads.In(_calls.Space)?.Forget(written);
         return written;
     }

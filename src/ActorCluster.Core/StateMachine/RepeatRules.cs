@@ -30,6 +30,7 @@ internal static class RepeatRules
         StartWorkflow = 5,
         RaiseEvent = 6,
         CancelDelayed = 7,
+        CancelWorkflow = 8,
     }
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
@@ -66,6 +67,7 @@ internal static class RepeatRules
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
                 StartWorkflow or RaiseWorkflowEvent or CancelDelayed when isRepeat => new SkippedWrite(PutResult.Plain),
+                CancelWorkflow { IsInCommit: true } when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
         }
@@ -115,6 +117,7 @@ internal static class RepeatRules
 
     private static bool Writes(Operation operation) =>
         operation is Put or DeleteRange or StartSaga or StartWorkflow or RaiseWorkflowEvent or CancelDelayed
+            or CancelWorkflow { IsInCommit: true }
         || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
     private static KvOperation WithoutWrites(KvOperation operation) => operation switch
@@ -160,6 +163,10 @@ internal static class RepeatRules
                 case CancelDelayed cancel:
                     effects.Octet((byte)Effect.CancelDelayed);
                     effects.Number((long)StableId.Of([cancel.Topic, cancel.Key, cancel.Type]));
+                    break;
+                case CancelWorkflow { IsInCommit: true } cancel:
+                    effects.Octet((byte)Effect.CancelWorkflow);
+                    effects.Text(cancel.Id);
                     break;
                 case Publish { Events: [{ Type: "saga.started", MessageId: "" }] }:
                     break; // A node adds this event to the start of a new saga, and leaves it out of a repeat.

@@ -61,7 +61,7 @@ internal static class OutboxMessages
         foreach (var group in events.GroupBy(row => (Topic: row.Target, row.DeliverAtUnixMs)))
         {
             DateTimeOffset? deliverAt = group.Key.DeliverAtUnixMs is { } unixMs ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
-            commit.Publish(new EventBatch(group.Key.Topic, [.. group.Select(EventOf)]) { DeliverAt = deliverAt });
+            commit.Publish(new EventBatch(group.Key.Topic, [.. group.Select(EventOf)]) { DeliverAt = deliverAt, IsUnchecked = true });
         }
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Saga))

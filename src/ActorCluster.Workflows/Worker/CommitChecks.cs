@@ -29,40 +29,67 @@ internal static class CommitChecks
     /// <summary>Remembers the commit, if any, from which the converter has made an activity's input.</summary>
     public static void Note(object? value, string? input)
     {
-        if (input is not null && value is object[] and [CommitInput { Commit: { HasChecks: true } commit }])
+        if (input is not null && value is object[] and [CommitInput { Commit: var commit }])
         {
             ByInput.AddOrUpdate(input, commit);
         }
     }
 
+    /// <param name="response">The turn.</param>
+    /// <param name="isGuarded">Whether the <see cref="AppendGuard"/> applies. An instance keeps the defaults that it began with.</param>
+    /// <param name="calls">The client of the instance's space.</param>
+    /// <param name="cancellation">Gives up.</param>
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
     /// <exception cref="InvalidOperationException">The input of a marked action is not the converter's string.</exception>
-    public static async Task RunAsync(P.OrchestratorResponse? response, ClusterCalls calls, CancellationToken cancellation)
+    public static async Task RunAsync(P.OrchestratorResponse response, bool isGuarded, ClusterCalls calls, CancellationToken cancellation)
     {
-        foreach (var action in response?.Actions ?? [])
+        foreach (var activity in response.Actions.Select(action => action.ScheduleTask).OfType<P.ScheduleTaskAction>())
         {
-            if (action.ScheduleTask is not { } activity || !activity.Tags.ContainsKey(Tag))
-            {
-                continue;
-            }
-
-            if (!ByInput.TryGetValue(activity.Input ?? "", out var commit))
+            if (!ByInput.TryGetValue(activity.Input ?? "", out var commit) && activity.Tags.ContainsKey(Tag))
             {
                 throw new InvalidOperationException(
                     $"the commit cannot be checked: an interceptor or a converter has replaced the input of '{activity.Name}'");
             }
 
-            var headers = HeaderTags.Read(activity.Tags) is { } tagged ? new AddedHeaders(tagged, passOn: []) : null;
-            if (await ProblemOfAsync(commit, headers, calls, cancellation).ConfigureAwait(false) is { } problem)
+            if (commit is not null
+                && await ProblemOfAsync(commit, isGuarded, HeadersOf(activity), calls, cancellation).ConfigureAwait(false) is { } problem)
             {
-                activity.Input = JsonSerializer.Serialize(new { refusal = problem[..Math.Min(problem.Length, MaxMessageLength)] });
+                activity.Input = InputThatFails(problem);
             }
 
             activity.Tags.Remove(Tag);
         }
     }
 
-    private static async Task<string?> ProblemOfAsync(
+    /// <summary>The headers that the cluster will add to a commit's events.</summary>
+    public static AddedHeaders? HeadersOf(P.ScheduleTaskAction commit) =>
+        HeaderTags.Read(commit.Tags) is { } tagged ? new(tagged, passOn: []) : null;
+
+    /// <summary>An input for which the cluster records a failure with this message.</summary>
+    public static string InputThatFails(string problem) =>
+        JsonSerializer.Serialize(new { refusal = problem[..Math.Min(problem.Length, MaxMessageLength)] });
+
+    /// <returns>Null if the commit may be sent.</returns>
+    /// <exception cref="RpcException">A stream cannot be read now.</exception>
+    public static async Task<string?> ProblemOfAsync(
+        AtomicCommit commit, bool isGuarded, AddedHeaders? headers, ClusterCalls calls, CancellationToken cancellation)
+    {
+        try
+        {
+            if (isGuarded)
+            {
+                commit.RequireChecked(calls);
+            }
+        }
+        catch (InvalidOperationException refused)
+        {
+            return refused.Message;
+        }
+
+        return await ProblemOfEventsAsync(commit, headers, calls, cancellation).ConfigureAwait(false);
+    }
+
+    private static async Task<string?> ProblemOfEventsAsync(
         AtomicCommit commit, AddedHeaders? headers, ClusterCalls calls, CancellationToken cancellation)
     {
         try

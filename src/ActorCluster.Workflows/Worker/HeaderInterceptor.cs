@@ -30,12 +30,8 @@ internal sealed class HeaderInterceptor(EventHeaders headers, ILogger log) : Int
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
-        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
-    {
-        var call = continuation(request, context);
-        var reader = new Reader<TResponse>(call.ResponseStream, request);
-        return new(reader, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
-    }
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation) =>
+        ObservedStream<TResponse>.Around(continuation(request, context), received => Note(request, received));
 
     /// <exception cref="NotSupportedException">The SDK has copied the turn's string.</exception>
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
@@ -107,22 +103,6 @@ internal sealed class HeaderInterceptor(EventHeaders headers, ILogger log) : Int
                 instanceId,
                 failure.Message);
             throw;
-        }
-    }
-
-    private sealed class Reader<T>(IAsyncStreamReader<T> stream, object request) : IAsyncStreamReader<T>
-    {
-        public T Current => stream.Current;
-
-        public async Task<bool> MoveNext(CancellationToken cancellationToken)
-        {
-            if (!await stream.MoveNext(cancellationToken).ConfigureAwait(false))
-            {
-                return false;
-            }
-
-            Note(request, stream.Current);
-            return true;
         }
     }
 }

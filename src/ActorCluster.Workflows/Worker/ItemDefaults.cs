@@ -27,6 +27,8 @@ internal sealed class ItemDefaults(IServiceProvider services)
         }
     }
 
+    public bool HasNewDefaults(string token) => _byToken.TryGetValue(token, out var held) && held.IsChecked;
+
     public void Remove(string token) => _byToken.TryRemove(token, out _);
 
     /// <summary>
@@ -48,7 +50,7 @@ internal sealed class ItemDefaults(IServiceProvider services)
     private static bool HasString(P.OrchestratorRequest turn, string json) =>
         turn.PastEvents.Concat(turn.NewEvents).Any(each => ReferenceEquals(ValueOf(each), json));
 
-    /// <summary>The input is in brackets, and may follow the line of the <see cref="ActivityCause"/>.</summary>
+    /// <summary>The input is in brackets, and may follow lines such as that of the <see cref="ActivityCause"/>.</summary>
     private static bool HasInput(P.ActivityRequest activity, string json) =>
         activity.Input == $"[{json}]" || activity.Input?.EndsWith($"\n{json}]", StringComparison.Ordinal) == true;
 

@@ -53,13 +53,14 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
         OpenWait.StopInterruptedRetry();
         var text = SerializeInScope(value);
         CommitChecks.Note(value, text);
+        TurnDecisions.Note(value, text, values);
         return text;
     }
 
     public override object? Deserialize(string? data, Type targetType) =>
         targetType == typeof(CancelOrchestrator.RawInput)
             ? new CancelOrchestrator.RawInput(data)
-            : values.Deserialize(ActivityCause.TakeFrom(data), targetType);
+            : values.Deserialize(ActivityCause.TakeFrom(EarlierActivities.TakeFrom(data)), targetType);
 
     public override T? Deserialize<T>(string? data)
         where T : default => values.Deserialize<T>(data);

@@ -117,14 +117,20 @@ internal sealed class WorkerInterceptor(
                     return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
                 }
 
-                LastCommit.FoldEnd(request as P.OrchestratorResponse);
-                if (channel.Calls is { } calls)
+                var turn = request as P.OrchestratorResponse;
+                var cancellation = context.Options.CancellationToken;
+                LastCommit.FoldEnd(turn);
+                using var decisions = turn is null || channel.Calls is null ? null : new TurnDecisions(channel.Calls, cancellation);
+                if (decisions is not null)
                 {
-                    await CommitChecks.RunAsync(request as P.OrchestratorResponse, calls, context.Options.CancellationToken)
-                        .ConfigureAwait(false);
+                    await CommitChecks.RunAsync(turn!, Defaults.HasNewDefaults(token), channel.Calls!, cancellation).ConfigureAwait(false);
+
+                    // An early turn must not hold back its activity's result. An ordinary turn follows it.
+                    var isDecided = await decisions.TryRunAsync(turn!, mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
+                    turn = isDecided ? turn : null;
                 }
 
-                _early?.End(token, request as P.OrchestratorResponse);
+                _early?.End(token, turn);
                 if (EarlyTurns.IsEarly(token))
                 {
                     return Activator.CreateInstance<TResponse>();

@@ -7,7 +7,7 @@ namespace ActorCluster.Ledger;
 internal sealed record OrderPlaced(string Customer, long Total);
 
 /// <summary>If another order changes the account first, the handler runs again. So no account is overdrawn.</summary>
-internal sealed class Billing(IAggregateStore<Account> accounts, IKeysClient keys) : ITopicHandler<OrderPlaced>
+internal sealed class Billing(IKeysClient keys) : ITopicHandler<OrderPlaced>
 {
     public async Task HandleAsync(TopicEvent<OrderPlaced> order, CancellationToken stop)
     {
@@ -19,8 +19,8 @@ internal sealed class Billing(IAggregateStore<Account> accounts, IKeysClient key
         }
 
         var (customer, total) = order.Data;
-        var account = await accounts.LoadAsync(customer, stop);
-        IAccountEvent outcome = account.State?.Balance >= total ? new Charged(order.Key, total) : new ChargeDeclined(order.Key, total);
-        order.Commit.IfMissing(receipt).Put(receipt, customer).Append(account, outcome);
+        order.Commit.IfMissing(receipt).Put(receipt, customer);
+        await order.Commit.UpdateAsync<Account>(customer, account =>
+            [account?.Balance >= total ? new Charged(order.Key, total) : new ChargeDeclined(order.Key, total)]);
     }
 }

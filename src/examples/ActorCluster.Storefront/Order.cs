@@ -23,4 +23,6 @@ internal sealed record Order(string Customer, long Total, OrderStatus Status)
     public Order Apply(OrderPaid paid) => this with { Status = OrderStatus.Paid };
 
     public Order Apply(OrderRejected rejected) => this with { Status = OrderStatus.Rejected };
+
+    public static IOrderEvent[] Settle(Order? order, IOrderEvent outcome) => order?.Status == OrderStatus.Open ? [outcome] : [];
 }

@@ -11,9 +11,9 @@ internal sealed record ChargeDeclined(string OrderId) : IAccountEvent;
 
 internal sealed class Settlement : ITopicHandler<Charged>, ITopicHandler<ChargeDeclined>
 {
-    public async Task HandleAsync(TopicEvent<Charged> charged, CancellationToken stop) =>
-        charged.Commit.Publish(charged.Data.OrderId, new OrderPaid());
+    public Task HandleAsync(TopicEvent<Charged> charged, CancellationToken stop) =>
+        charged.Commit.UpdateAsync<Order>(charged.Data.OrderId, order => Order.Settle(order, new OrderPaid()));
 
-    public async Task HandleAsync(TopicEvent<ChargeDeclined> declined, CancellationToken stop) =>
-        declined.Commit.Publish(declined.Data.OrderId, new OrderRejected());
+    public Task HandleAsync(TopicEvent<ChargeDeclined> declined, CancellationToken stop) =>
+        declined.Commit.UpdateAsync<Order>(declined.Data.OrderId, order => Order.Settle(order, new OrderRejected()));
 }

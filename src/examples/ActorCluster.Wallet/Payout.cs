@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 
@@ -12,8 +11,7 @@ internal sealed class Payout : TaskOrchestrator<Withdrawn, bool>
 
     public override Task<bool> RunAsync(TaskOrchestrationContext context, Withdrawn payout) => context.WithCompensationAsync(async undo =>
     {
-        var refund = new AtomicCommit().Publish(payout.Owner, new Credited(payout.Amount));
-        undo.Add("refund", () => context.CommitAsync(refund));
+        undo.Add("refund", () => context.UpdateAsync<Account>(payout.Owner, _ => [new Credited(payout.Amount)]));
         var isPaid = await context.CallActivityAsync<bool>(nameof(PayToBank), payout, UntilAnswered);
         return isPaid ? true : throw new InvalidOperationException("the bank has declined");
     });

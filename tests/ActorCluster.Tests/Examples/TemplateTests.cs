@@ -56,7 +56,7 @@ public sealed class TemplateTests
 
     [Theory]
     [Long]
-    [InlineData("bill.OrderId", "$\"payment-{placed.Key}\"", "The test has passed")]
+    [InlineData("bill.OrderId", "Payment.IdFor(placed.Key)", "The test has passed")]
     [InlineData("Guid.NewGuid().ToString()", "null", "Collection: [5, 5")]
     [InlineData("context.InstanceId", "null", "the cluster was restored from a backup")]
     [InlineData("context.InstanceId", "placed.Offset.ToString()", "the cluster was restored from a backup")]
@@ -65,10 +65,28 @@ public sealed class TemplateTests
         var sources = ServiceTemplate.SourcesOf("Service");
         sources["Payment.cs"] = sources["Payment.cs"]
             .Replace("idempotencyKey: bill.OrderId", $"idempotencyKey: {idempotencyKey}")
-            .Replace("id: $\"payment-{placed.Key}\"", $"id: {workflowId}");
-        sources["Program.cs"] = """
+            .Replace("id: Payment.IdFor(placed.Key)", $"id: {workflowId}");
+
+        await AssertTestAsync(sources, "An_order_is_charged_once_under_faults", expected);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("order?.Status == \"placed\"", "The test has passed")]
+    [InlineData("true", "[\"canceled\", \"paid\", \"paid\"]")]
+    public async Task The_templates_test_passes_and_finds_a_payment_that_ignores_the_state(string condition, string expected)
+    {
+        var sources = ServiceTemplate.SourcesOf("Service");
+        sources["Order.cs"] = sources["Order.cs"].Replace("order?.Status == \"placed\" ? [isCharged", $"{condition} ? [isCharged");
+
+        await AssertTestAsync(sources, "A_cancel_that_races_the_charge_leaves_the_bank_nothing", expected);
+    }
+
+    private static async Task AssertTestAsync(Dictionary<string, string> sources, string test, string expected)
+    {
+        sources["Program.cs"] = $"""
             using var tests = new OrderTests();
-            var failure = await Xunit.Record.ExceptionAsync(tests.An_order_is_charged_once_under_faults);
+            var failure = await Xunit.Record.ExceptionAsync(tests.{test});
             Console.WriteLine(failure?.ToString() ?? "The test has passed");
             """;
         await using var program = new ShownProgram([.. sources.Values, .. ServiceTemplate.SourcesOf("Tests").Values]);

@@ -103,9 +103,9 @@ public sealed class WalletTests : IDisposable
             bank.PayAsync($"{Guid.NewGuid()}", payout.Iban, payout.Amount);
     }
 
-    private sealed class CreditAtOnce(IStreamsClient streams) : Cashier(streams.Of<Account>()), ITopicHandler<TopUp>
+    private sealed class CreditAtOnce(IAggregateStore<Account> accounts) : Cashier, ITopicHandler<TopUp>
     {
         Task ITopicHandler<TopUp>.HandleAsync(TopicEvent<TopUp> topUp, CancellationToken stop) =>
-            streams.AppendAsync("accounts", topUp.Data.Owner, null, [new Credited(topUp.Data.Amount)], stop);
+            accounts.UpdateAsync(topUp.Data.Owner, requestId: $"{Guid.NewGuid()}", _ => [new Credited(topUp.Data.Amount)], stop);
     }
 }

@@ -20,7 +20,16 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>Handlers and the worker stop after the web server has finished its requests, instead of before.</summary>
     public bool StopsAfterRequests => Release >= ReleaseDefaults.V0_10;
 
-    /// <summary>The number that the cluster stores with each workflow that begins in this host.</summary>
+    /// <summary>The client refuses to change an aggregate without a decision, and to put a declared event into another topic.</summary>
+    public bool RefusesUncheckedAppends => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>The start fails unless each registered aggregate takes or ignores each of its declared events.</summary>
+    public bool RequiresEachEvent => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>
+    /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
+    /// depend on its space.
+    /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 
     public static NewDefaults Of(IServiceProvider services) => services.GetService<NewDefaults>() ?? None;

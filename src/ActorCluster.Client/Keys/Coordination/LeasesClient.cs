@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
@@ -7,6 +8,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ILeasesClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeasesClient : ILeasesClient
 {
     private readonly ClusterCalls _calls;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ILocksClient" />
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LocksClient : ILocksClient
 {
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(10);

@@ -32,6 +32,10 @@ internal static class ErrorTexts
     public static bool IsUnknownField(ActorClusterException refusal, params string[] fields) => refusal.Code == ErrorCodes.Invalid
         && fields.Any(field => refusal.Message.Contains($"has \"{field}\", which", StringComparison.Ordinal));
 
+    /// <summary>Whether the node is older than a field of commits.proto.</summary>
+    public static bool IsUnknownCommitPart(ActorClusterException refusal) =>
+        refusal.Code == ErrorCodes.Invalid && refusal.Message.Contains("has a part that is not known", StringComparison.Ordinal);
+
     /// <summary>In the Durable Task protocol, a full disk and an oversized request have the status of overload.</summary>
     public static bool IsOverload(GrpcException failure) =>
         (failure.Detail + failure.Message).Contains("repeat it later", StringComparison.Ordinal);

@@ -23,7 +23,8 @@ internal static class CommitBodies
         Items(commit.StreamConditions, stream => new StreamConditionBody(stream.Topic, stream.Key, stream.Version)),
         commit.Acknowledge is { } held ? new(held.Topic, held.Group, held.Member, held.Generation, held.Offset, held.Delivery) : null,
         Items(commit.RaiseEvents, raise => new RaiseEventBody(raise.Id, raise.Name, JsonOf(raise.Data))),
-        Items(commit.CancelDelayed, delayed => new CancelDelayedBody(delayed.Topic, delayed.Key, Given(delayed.Type)))));
+        Items(commit.CancelDelayed, delayed => new CancelDelayedBody(delayed.Topic, delayed.Key, Given(delayed.Type))),
+        Items(commit.CancelWorkflows, cancel => new CancelWorkflowBody(cancel.Id, Given(cancel.Reason)))));
 
     private static ConditionBody BodyOf(KeyCondition condition) => new(
         TextOf(condition.Key),

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Wire;
 
@@ -39,6 +40,13 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         return RunAsync(key, requestId, decide, cancellationToken);
     }
 
+    public IAsyncEnumerable<LoadedStream<T?>> WatchAsync(string key, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        var pinned = calls.Pinned();
+        return new EachLoop<LoadedStream<T?>>(() => new AggregateWatch<T>(pinned.Bound(), topic, key).FollowAsync(cancellationToken));
+    }
+
     public Task<long> EraseAsync(string key, CancellationToken cancellationToken = default) =>
         streams.EraseAsync(topic, key, cancellationToken);
 
@@ -52,6 +60,11 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(decide);
+        if (requestId is null && HandlerLoads.In(calls.Space) is not null)
+        {
+            AppendGuard.Of(calls).RefuseUpdateInHandler(typeof(T));
+        }
+
         return await new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation).RunAsync().ConfigureAwait(false);
     }
 }

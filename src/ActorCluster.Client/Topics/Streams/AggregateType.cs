@@ -40,6 +40,7 @@ internal sealed class AggregateType<T>
 
         CheckMethods(hasCreate: firstEvents.Count > 0);
         _identity = BeginsEmpty ? null : new(typeof(T));
+        CheckOptions();
         NeedsMetadata = _factory.TakesMetadata || _methods.Exists(method => method.TakesMetadata);
         _codeFingerprint = new(() => ApplicationCode.Around(applied.Append(typeof(T)).SelectMany(AssembliesOf)).Fingerprint);
     }
@@ -72,8 +73,12 @@ internal sealed class AggregateType<T>
     /// <summary>Whether the aggregate has declared events, and skips the stored names that none of them has.</summary>
     public bool SkipsUnknownNames => _options.SkipOtherTypes && Declaration is not null;
 
-    /// <summary>The declared classes that the aggregate has no method for.</summary>
-    public IEnumerable<Type> PassedOver => (Declaration?.Classes ?? []).Select(each => each.Type).Where(type => RouteOf(type).IsPassedOver);
+    /// <inheritdoc cref="AggregateAttribute.IsImmutable"/>
+    public bool IsDeclaredImmutable => _options.IsImmutable;
+
+    /// <summary>The declared classes that the aggregate has no method for, and does not say that it ignores.</summary>
+    public IEnumerable<Type> PassedOver =>
+        DeclaredClasses.Where(type => RouteOf(type).IsPassedOver && !Array.Exists(_options.Ignores, type.IsAssignableTo));
 
     /// <summary>Whether the state may depend on an event's time or offset, which only the cluster knows.</summary>
     public bool NeedsMetadata { get; }
@@ -89,6 +94,13 @@ internal sealed class AggregateType<T>
     /// <c>Id</c> and <c>Version</c> are the class's own.
     /// </summary>
     private bool BeginsEmpty => Declaration is null && _factory.HasPublicConstructor;
+
+    private IEnumerable<Type> DeclaredClasses => (Declaration?.Classes ?? []).Select(each => each.Type);
+
+    /// <summary>A line for each of <see cref="PassedOver"/>, for a host that counts them as mistakes.</summary>
+    public IEnumerable<string> DescribePassedOver() => PassedOver.Select(type =>
+        $"{typeof(T).Name} takes no {type.Name}: give {typeof(T).Name} itself a method Apply({type.Name}), because one with another name "
+        + $"or on a subclass is never called. Or declare [Aggregate(Ignores = [typeof({type.Name})])]");
 
     /// <param name="state">Null before the first event.</param>
     /// <param name="stored">The next event.</param>
@@ -241,6 +253,24 @@ internal sealed class AggregateType<T>
         if (!hasCreate && !_factory.CanMakeEmpty)
         {
             _mistakes.Add($"{typeof(T).Name} needs a static Create that takes its first event, or a parameterless constructor");
+        }
+    }
+
+    private void CheckOptions()
+    {
+        foreach (var ignored in _options.Ignores.Where(ignored => !DeclaredClasses.Any(ignored.IsAssignableFrom)))
+        {
+            _mistakes.Add($"{typeof(T).Name} ignores {ignored.Name}, which is not a declared event of its topic: remove it from Ignores");
+        }
+
+        if (_options.IsImmutable && _methods.Find(method => method.ReturnsNothing) is { } changing)
+        {
+            _mistakes.Add($"{typeof(T).Name} is declared immutable, but {changing} returns nothing: let it return the new state");
+        }
+
+        if (_options.IsImmutable && !CanShareIdentity)
+        {
+            _mistakes.Add($"{typeof(T).Name} is declared immutable, but its Id or Version is set in place: make it a record with init");
         }
     }
 

@@ -67,7 +67,8 @@ internal sealed class AggregateWarnings
     {
         if (IsNew(aggregate, "copy"))
         {
-            Warn($"Each load of {aggregate} applies its events again, because it is mutable and cannot be copied: {cause}");
+            Warn($"Each load of {aggregate} applies its events again, because it is mutable and cannot be copied: {cause}. "
+                + "If no code changes its states, declare [Aggregate(IsImmutable = true)]");
         }
     }
 

@@ -37,6 +37,9 @@ internal sealed class ApplyMethod<T>
 
     public bool TakesMetadata { get; }
 
+    /// <summary>Whether it can only have an effect by changing the object.</summary>
+    public bool ReturnsNothing => _method.ReturnType == typeof(void);
+
     /// <summary>The methods to fold with. One of a subclass replaces that of its base class for the same events.</summary>
     /// <param name="mistakes">Gets a line for each method that would never be called.</param>
     public static List<ApplyMethod<T>> FindAll(List<string> mistakes)

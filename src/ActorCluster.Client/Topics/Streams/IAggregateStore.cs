@@ -48,6 +48,18 @@ public interface IAggregateStore<T>
     Task<LoadedStream<T?>> UpdateAsync(
         string key, string requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Gives the aggregate as it is now, and then after each further event, until the loop ends. It continues at another node after a lost
+    /// connection, and misses no event. An erasure shows with the next event.
+    /// </summary>
+    /// <example>
+    /// <code>
+    /// var paid = await orders.WatchAsync("17", stop).FirstAsync(order => order.State?.Status == "paid", stop);
+    /// </code>
+    /// </example>
+    IAsyncEnumerable<LoadedStream<T?>> WatchAsync(string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}");
+
     /// <inheritdoc cref="IStreamsClient.EraseAsync"/>
     Task<long> EraseAsync(string key, CancellationToken cancellationToken = default);
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Client;
 
 /// <summary>
@@ -10,7 +12,7 @@ namespace ActorCluster.Client;
 /// </remarks>
 public interface IStreamsClient
 {
-    /// <summary>The aggregates of one class. Unlike the other methods, this needs no public parameterless constructor.</summary>
+    /// <summary>The aggregates of one class. A host can also inject it, after <c>AddAggregate</c>.</summary>
     /// <param name="topic">The topic; null: the one that declares the aggregate's events.</param>
     /// <exception cref="InvalidOperationException">No topic is given, and the class has mistakes or no declared events.</exception>
     IAggregateStore<T> Of<T>(string? topic = null)
@@ -23,6 +25,7 @@ public interface IStreamsClient
     /// <param name="events">Objects, whose class names become their types, or <see cref="NewEvent"/>s.</param>
     /// <param name="cancellationToken">Gives up. The events may be appended nevertheless.</param>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: the stream has another version.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<PublishedBatch> AppendAsync(
         string topic, string key, long? expectedVersion, IEnumerable<object> events, CancellationToken cancellationToken = default);
 
@@ -40,15 +43,18 @@ public interface IStreamsClient
     /// <summary>Folds a stream into an aggregate. An empty stream gives a new object.</summary>
     /// <exception cref="InvalidOperationException">The aggregate has no <c>Apply</c> for the type of an event.</exception>
     /// <exception cref="System.Text.Json.JsonException">An event does not fit its class, as after a member was renamed.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<LoadedStream<T>> LoadAsync<T>(string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
         where T : class, new();
 
     /// <summary>Folds a stream's events up to and including a version. Version 0 gives a new object.</summary>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.NotFound"/>: the stream has a lower version.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
         where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a version");
 
     /// <summary>Folds a stream's events up to and including a time, by their <see cref="Event.OriginalAt"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
         where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a time");
 
@@ -60,6 +66,7 @@ public interface IStreamsClient
     /// <exception cref="ActorClusterException">
     /// With <see cref="ErrorCodes.Conflict"/>: other writers came first every time, or a message ID was used for another event.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
         where T : class, new();
@@ -74,6 +81,7 @@ public interface IStreamsClient
     /// <param name="decide">Returns the events to append. It runs again if another writer came first.</param>
     /// <param name="cancellationToken">Gives up. The events may be appended nevertheless.</param>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, string requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
         where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot recognize repeated requests");

@@ -65,4 +65,16 @@ public sealed class AggregateAttribute : Attribute
     /// event that the aggregate has no method for is always passed over.
     /// </summary>
     public bool SkipOtherTypes { get; set; }
+
+    /// <summary>
+    /// The declared events that the aggregate has no method for on purpose, or their base types. A service with the defaults of release
+    /// 0.10 does not start if the aggregate passes over any other.
+    /// </summary>
+    public Type[] Ignores { get; set; } = [];
+
+    /// <summary>
+    /// Promises that no code changes a state or any of its parts, so that all callers can share one object instead of getting copies. Set
+    /// it if the types do not show that, as with an <c>IReadOnlyList</c>. Breaking the promise corrupts the states of later loads.
+    /// </summary>
+    public bool IsImmutable { get; set; }
 }

@@ -134,7 +134,10 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
 /// <summary>Ends an instance and its children after their compensations. See <see cref="Cancellation"/>.</summary>
 internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOperation
 {
-    public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
+    /// <summary>Whether it is part of a commit. The instance may then be missing, because a handler has yet to start it.</summary>
+    public bool IsInCommit { get; init; }
+
+    public override Rejection? Check(RuleContext context) => IsInCommit ? WorkflowNames.CheckId(Id) : RequireInstance(context, Id);
 
     protected override int Change(WorkflowStore workflows) => new Cancellation(workflows).Request(Id, Reason);
 }

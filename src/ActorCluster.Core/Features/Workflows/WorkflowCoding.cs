@@ -51,7 +51,9 @@ internal static class WorkflowCoding
         Codec.Of<StopWorker>((to, stop) => to.Numbers(stop.Id, stop.HasStopped ? 1 : 0), (ref from) => new(from.Number(), from.Flag())),
         Codec.Of<ConfirmAttempts>(WriteConfirmation, (ref from) => new(from.List(ReadToken), from.List(ReadToken))),
         Codec.Of<ResolveWork>(WriteResolution, ReadResolution),
-        About<CancelWorkflow>(cancel => (cancel.Id, cancel.Reason, false), (id, reason, _) => new(id, reason)),
+        About<CancelWorkflow>(
+            cancel => (cancel.Id, cancel.Reason, cancel.IsInCommit),
+            (id, reason, flag) => new(id, reason) { IsInCommit = flag }),
         Codec.Of<GuardedChange>(WriteGuarded, (ref from) => new(from.Text(), from.Text(), Decode(from.Bytes()))),
         Codec.Of<ChangeLimit>(ChangeLimit.Write, ChangeLimit.Read),
         Codec.Of<StartOrSignal>(WriteStartOrSignal, (ref from) => new(from.Text(), from.OptionalText(), ReadStart(ref from))),
@@ -67,6 +69,7 @@ internal static class WorkflowCoding
         ConnectWorker { Worker.Defaults: not 0 } or ConnectWithLimits { Worker.Defaults: not 0 } => LogKind.WorkerDefaults,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
+        CancelWorkflow { IsInCommit: true } => LogKind.CancelInCommit,
         _ => LogKind.Workflow,
     };
 

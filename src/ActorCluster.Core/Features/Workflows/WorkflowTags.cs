@@ -27,6 +27,12 @@ internal static class WorkflowTags
     /// <summary>The node puts this one on a commit that has a name.</summary>
     public const string CommitName = "actorcluster.commit-name";
 
+    /// <summary>The node puts this one on a commit whose step has a result of its own. An empty value stands for null.</summary>
+    public const string CommitResult = "actorcluster.commit-result";
+
+    /// <summary>The node puts this one on a commit in a named space, because the rules do not know their space.</summary>
+    public const string Space = "actorcluster.space";
+
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";
 

@@ -49,6 +49,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>An erasure takes only the dead letters that the topic's index has noted.</summary>
     public bool ErasesOnlyNotedCopies => agreedFormat < LogFormat.RunningWork;
 
+    /// <summary>The result of a workflow's commit is always its revision and offsets.</summary>
+    public bool IgnoresCommitResults => agreedFormat < LogFormat.Services;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -10,6 +10,7 @@ using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
+using CancelWorkflow = ActorCluster.Core.Workflows.CancelWorkflow;
 using Publish = ActorCluster.Core.Events.Publish;
 using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
@@ -45,6 +46,8 @@ internal static class CommitJson
             Raises = Items<RaiseEventBody, RaiseWorkflowEvent>(body, "raiseEvents", (item, _) =>
                 new(JsonBodies.Text(item, "id"), JsonBodies.Text(item, "name"), JsonBodies.Optional(item, "data")?.GetRawText())),
             Cancellations = Items<CancelDelayedBody, CancelDelayed>(body, "cancelDelayed", (item, _) => CancellationOf(item)),
+            WorkflowCancels = Items<CancelWorkflowBody, CancelWorkflow>(body, "cancelWorkflows", (item, _) =>
+                ParsedCommit.CancelOf(JsonBodies.Text(item, "id"), TypedBodies.Read<CancelWorkflowBody>(item).Reason)),
             Delivery = JsonBodies.Optional(body, "acknowledge") is { } acknowledge ? DeliveryOf(acknowledge) : null,
             WorkflowStarts = Items<CommitWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
                 WorkflowStartOf(TypedBodies.Read<CommitWorkflowBody>(item), NewId(idempotencyKey, index))),

@@ -45,6 +45,8 @@ internal static class CommitMessage
             new RaiseWorkflowEvent(NotEmpty(raise.Id, "id"), NotEmpty(raise.Name, "name"), Given(raise.Data, "data")?.ToStringUtf8())),
         Cancellations = Items("cancelDelayed", request.CancelDelayed, delayed =>
             new CancelDelayed(NotEmpty(delayed.Topic, "topic"), NotEmpty(delayed.Key, "key"), delayed.Type)),
+        WorkflowCancels = Items("cancelWorkflows", request.CancelWorkflows, cancel =>
+            ParsedCommit.CancelOf(NotEmpty(cancel.Id, "id"), cancel.Reason)),
         Delivery = request.Acknowledge is { } held ? DeliveryOf(held) : null,
         NextTicket = request.Acknowledge?.NextTicket ?? 0,
         WorkflowStarts = Items("startWorkflows", request.StartWorkflows, WorkflowStartOf),

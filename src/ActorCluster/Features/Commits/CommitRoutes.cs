@@ -64,9 +64,9 @@ internal static class CommitRoutes
             caller.Require(Write, Named($"+topics/{cancellation.Topic}"));
         }
 
-        foreach (var raise in commit.Raises)
+        foreach (var id in commit.Raises.Select(raise => raise.Id).Concat(commit.WorkflowCancels.Select(cancel => cancel.Id)))
         {
-            await ActorCluster.Workflows.WorkflowPermissions.RequireInstanceAsync(caller, Write, raise.Id);
+            await ActorCluster.Workflows.WorkflowPermissions.RequireInstanceAsync(caller, Write, id);
         }
 
         foreach (var condition in commit.StreamConditions)

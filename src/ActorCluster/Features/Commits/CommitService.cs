@@ -55,14 +55,15 @@ internal sealed class CommitService(
     {
         var most = limits.MaxOperations;
         if (commit.Conditions.Count + commit.StreamConditions.Count > most || commit.Writes.Count + commit.Cancellations.Count > most
-            || commit.Starts.Count + commit.WorkflowStarts.Count + commit.Raises.Count > most)
+            || commit.Starts.Count + commit.WorkflowStarts.Count + commit.Raises.Count + commit.WorkflowCancels.Count > most)
         {
             throw new BadRequestException(
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
         }
 
         var oversized = commit.WorkflowStarts.Select(start => workflowService.CheckPayload("input", start.Input))
-            .Concat(commit.Raises.Select(raise => workflowService.CheckPayload("event", raise.Input)));
+            .Concat(commit.Raises.Select(raise => workflowService.CheckPayload("event", raise.Input)))
+            .Concat(commit.WorkflowCancels.Select(cancel => workflowService.CheckPayload("reason", cancel.Reason)));
         if (oversized.FirstOrDefault(each => each is not null) is { } large)
         {
             throw new BadRequestException(large.Message);
@@ -83,6 +84,7 @@ internal sealed class CommitService(
             .. commit.Starts.Select(start => new Operation { StartSaga = start }),
             .. commit.WorkflowStarts.Select(WorkflowCommands.ToWire),
             .. commit.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),
+            .. commit.WorkflowCancels.Select(WorkflowCommands.ToWire),
             .. commit.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),
             .. commit.Batches.Select(TopicService.OperationOf),
         ];

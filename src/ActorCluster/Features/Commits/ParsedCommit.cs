@@ -2,6 +2,7 @@ using ActorCluster.Http;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Workflows.Routes;
 using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
+using CancelWorkflow = ActorCluster.Core.Workflows.CancelWorkflow;
 using Publish = ActorCluster.Core.Events.Publish;
 using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
@@ -23,6 +24,8 @@ internal sealed record ParsedCommit(
 
     public required IReadOnlyList<CancelDelayed> Cancellations { get; init; }
 
+    public required IReadOnlyList<CancelWorkflow> WorkflowCancels { get; init; }
+
     /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
     public required RequireDelivery? Delivery { get; init; }
 
@@ -36,6 +39,9 @@ internal sealed record ParsedCommit(
         return trace is { } own ? start with { Trace = new(own.Parent, own.State) } : start;
     }
 
+    public static CancelWorkflow CancelOf(string id, string? reason) =>
+        new(id, string.IsNullOrEmpty(reason) ? null : reason) { IsInCommit = true };
+
     /// <exception cref="BadRequestException">The commit is empty, or writes a key twice.</exception>
     public ParsedCommit Validated()
     {
@@ -45,7 +51,8 @@ internal sealed record ParsedCommit(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        return this is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Raises: [], Cancellations: [], Delivery: null }
+        var steersNoWorkflow = this is { WorkflowStarts: [], Raises: [], WorkflowCancels: [] };
+        return steersNoWorkflow && this is ([], [], [], []) { StreamConditions: [], Cancellations: [], Delivery: null }
             ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : this;
     }

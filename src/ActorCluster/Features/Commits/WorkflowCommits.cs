@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Http;
 using ActorCluster.Workflows.Protocol;
@@ -7,7 +8,10 @@ using Google.Protobuf;
 
 namespace ActorCluster.Commits;
 
-/// <summary>A workflow's commit is the message of commits.proto in a base64 string, or the JSON of <c>POST /v1/commit</c>.</summary>
+/// <summary>
+/// A workflow's commit is the message of commits.proto in a base64 string, or the JSON of <c>POST /v1/commit</c>. The .NET worker can also
+/// send a <see cref="DecidedCommitBody"/>.
+/// </summary>
 internal static class WorkflowCommits
 {
     private static readonly string[] Fields = ["conditions", "streamConditions", "put", "delete", "publish"];
@@ -31,6 +35,11 @@ internal static class WorkflowCommits
                 throw new FormatException(JsonBodies.Text(body, "refusal"));
             }
 
+            if (body.ValueKind == JsonValueKind.Object && JsonBodies.Optional(body, "decided") is { } decided)
+            {
+                return ReadDecided(TypedBodies.Read<DecidedCommitBody>(decided));
+            }
+
             var given = body.ValueKind == JsonValueKind.Object ? body.EnumerateObject().Where(IsGiven).Select(JsonBodies.NameOf) : [];
             if (given.Except(Fields).FirstOrDefault() is { } other)
             {
@@ -45,6 +54,14 @@ internal static class WorkflowCommits
         }
     }
 
+    private static TurnCommit ReadDecided(DecidedCommitBody decided)
+    {
+        var commit = decided.Commit is { Length: > 0 } message
+            ? ReadMessage(Convert.FromBase64String(message))
+            : new(Keys: new(), Streams: [], Batches: [], Json: "[{}]");
+        return commit with { Result = decided.Result ?? "", Refusal = decided.Refusal };
+    }
+
     private static TurnCommit ReadMessage(byte[] message)
     {
         var request = CommitMessage.Parse(message);
@@ -52,7 +69,7 @@ internal static class WorkflowCommits
         var json = $"[{Encoding.UTF8.GetString(CommitBodies.Of(request).Span)}]";
 
         // Reading the JSON refuses any other part, and names it.
-        return commit is { Starts: [], WorkflowStarts: [], Raises: [], Cancellations: [], Delivery: null }
+        return commit is { Starts: [], WorkflowStarts: [], Raises: [], WorkflowCancels: [], Cancellations: [], Delivery: null }
             ? PartsOf(commit, json)
             : Read(json);
     }

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine;
@@ -7,6 +8,7 @@ using Google.Protobuf;
 namespace ActorCluster.Events;
 
 /// <summary>Between the wire's words for topics and groups and the state machine's. Data is shared, never copied.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EventsTranslation
 {
     public static Publish ToCore(Wire.Publish wire) =>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Records;
 using ActorCluster.Kv.Wire;
@@ -8,6 +9,7 @@ namespace ActorCluster.Kv;
 /// <summary>
 /// Between etcd's wire and the key-value store's words. Keys and values are shared, never copied. Headers are the edge's to fill in.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KvTranslation
 {
     /// <summary>Reads the wire bytes of a PutRequest; the key and the value stay where they are.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using Google.Protobuf;
@@ -5,6 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Sagas;
 
 /// <summary>Between the wire's words for sagas and the state machine's. Bytes are shared, never copied.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SagasTranslation
 {
     public static StartSaga ToCore(Wire.StartSaga wire) =>

@@ -16,6 +16,7 @@ internal sealed class WorkflowKinds : IOperationSet
     public IEnumerable<DeclaredKind> Kinds =>
     [
         new HandCodedKind<WorkflowOperation>(LogKind.RaiseInCommit, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.CancelInCommit, WorkflowCoding.Decode, CostOf),
         RetiredWorkflowKinds.Workflow(CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),

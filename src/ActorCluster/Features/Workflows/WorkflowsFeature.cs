@@ -69,7 +69,10 @@ internal sealed class WorkflowsFeature : ServedFeature
     private static ResponseEndpoint ResponsesOf(Replica replica)
     {
         var reader = replica.Services.Get<CommitReader>();
-        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Settings.Requests);
+        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Formats, replica.Settings.Requests)
+        {
+            Space = replica.Scope.Space,
+        };
         return new(new WorkResponses(replica.WorkflowService), commits);
     }
 }

@@ -3,16 +3,32 @@ using System.Collections.Concurrent;
 /// <summary>Stands for another company's payment API, which charges once for each idempotency key.</summary>
 public class Bank
 {
+    private readonly HashSet<string> _refunded = [];
+
+    /// <summary>The money that the bank keeps.</summary>
     public ConcurrentDictionary<string, uint> Charges { get; } = [];
 
     public virtual Task<bool> ChargeAsync(string idempotencyKey, uint total)
     {
-        var isAccepted = total <= 1000;
-        if (isAccepted)
+        lock (_refunded)
         {
-            Charges[idempotencyKey] = total;
-        }
+            var isAccepted = total <= 1000 && !_refunded.Contains(idempotencyKey);
+            if (isAccepted)
+            {
+                Charges[idempotencyKey] = total;
+            }
 
-        return Task.FromResult(isAccepted);
+            return Task.FromResult(isAccepted);
+        }
+    }
+
+    /// <summary>Gives a charge back, and declines it if it arrives again. Returns whether there was one.</summary>
+    public virtual Task<bool> RefundAsync(string idempotencyKey)
+    {
+        lock (_refunded)
+        {
+            _refunded.Add(idempotencyKey);
+            return Task.FromResult(Charges.TryRemove(idempotencyKey, out _));
+        }
     }
 }

@@ -1,22 +1,43 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 
-public class OrderService(IStreamsClient streams, IAggregateStore<Order> orders, OrderDb db, DbProjections<OrderDb> tables)
+public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, OrderDb db, DbProjections<OrderDb> tables)
 {
     /// <summary>A repeated request changes nothing. False if another order has this ID.</summary>
     public async Task<bool> PlaceAsync(string id, OrderPlaced placed)
     {
-        try
+        var stored = await orders.UpdateAsync(id, order => Order.Place(order, placed));
+        return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
+    }
+
+    /// <summary>Cancels an order and its payment in one commit, unless the payment came first. Null if there is no such order.</summary>
+    public Task<Order?> CancelAsync(string id) => cluster.CommitAsync(async commit =>
+    {
+        var order = await commit.UpdateAsync<Order>(id, Order.Cancel);
+        if (order?.Status == "canceled")
         {
-            // A new stream needs no load. To decide on an existing order's state, use orders.UpdateAsync.
-            await streams.AppendAsync("orders", id, expectedVersion: 0, [placed]);
-            return true;
+            commit.CancelWorkflow(Payment.IdFor(id), "the order was canceled");
         }
-        catch (ActorClusterException exists) when (exists.Code == ErrorCodes.Conflict)
+
+        return order;
+    });
+
+    /// <summary>The order now and after each change, until it is paid, declined or canceled.</summary>
+    public async IAsyncEnumerable<Order> WatchAsync(string id, [EnumeratorCancellation] CancellationToken stop = default)
+    {
+        await foreach (var (_, _, _, order) in orders.WatchAsync(id, stop))
         {
-            var stored = await orders.LoadAsync(id);
-            return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
+            if (order is not null)
+            {
+                yield return order;
+            }
+
+            if (order?.Status != "placed")
+            {
+                yield break;
+            }
         }
     }
 

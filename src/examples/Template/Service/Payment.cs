@@ -3,34 +3,48 @@ using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 
 /// <summary>A handler can run twice, but its commit is applied exactly once.</summary>
-public class StartPayment(IAggregateStore<Order> orders) : ITopicHandler<OrderPlaced>
+public class StartPayment : ITopicHandler<OrderPlaced>
 {
     public async Task HandleAsync(TopicEvent<OrderPlaced> placed, CancellationToken stop)
     {
-        // A group that is renamed or sent back gets old orders too. The workflow's ID allows one payment for each.
-        var order = await orders.LoadAsync(placed.Key, stop);
-        if (order.State?.Status == "placed")
+        // The order may be canceled by now, and a group that is renamed or sent back gets old orders too.
+        var order = await placed.Commit.LoadAsync<Order>(placed.Key);
+        if (order?.Status == "placed")
         {
-            placed.Commit.StartWorkflow(nameof(Payment), new Bill(placed.Key, placed.Data.Total), id: $"payment-{placed.Key}");
+            placed.Commit.StartWorkflow(nameof(Payment), new Bill(placed.Key, order.Total), id: Payment.IdFor(placed.Key));
         }
     }
 }
 
 public record Bill(string OrderId, uint Total);
 
-/// <summary>After a crash, a workflow continues where it was.</summary>
+/// <summary>After a crash, a workflow continues where it was. The order ends paid, or else the bank keeps nothing.</summary>
 public class Payment : TaskOrchestrator<Bill, bool>
 {
-    /// <summary>A call that fails may have charged, so only the bank's response ends the attempts.</summary>
+    /// <summary>A call that fails may have had its effect, so only the bank's response ends the attempts.</summary>
     private static readonly TaskOptions UntilAnswered = TaskOptions.FromRetryPolicy(
         new(int.MaxValue, TimeSpan.FromSeconds(1), backoffCoefficient: 1.2, maxRetryInterval: TimeSpan.FromMinutes(5)));
 
-    public override async Task<bool> RunAsync(TaskOrchestrationContext context, Bill bill)
+    /// <summary>The ID allows one payment for each order.</summary>
+    public static string IdFor(string orderId) => $"payment-{orderId}";
+
+    public override Task<bool> RunAsync(TaskOrchestrationContext context, Bill bill) => context.WithCompensationAsync(async undo =>
     {
-        var isPaid = await context.CallActivityAsync<bool>(nameof(Charge), bill, UntilAnswered);
-        IOrderEvent outcome = isPaid ? new OrderPaid() : new OrderDeclined();
-        await context.CommitLastAsync(new AtomicCommit().Publish(bill.OrderId, outcome));
-        return isPaid;
+        undo.Add($"cancel order {bill.OrderId}", () => EndAsync(context, bill, Order.Cancel));
+        var isCharged = await context.CallActivityAsync<bool>(nameof(Charge), bill, UntilAnswered);
+        return await EndAsync(context, bill, order => Order.Settle(order, isCharged));
+    });
+
+    /// <summary>The order may have changed while the bank worked, so its state decides about the money.</summary>
+    private static async Task<bool> EndAsync(TaskOrchestrationContext context, Bill bill, Func<Order?, IOrderEvent[]> decide)
+    {
+        var status = await context.UpdateAsync(bill.OrderId, decide, order => order?.Status);
+        if (status == "canceled")
+        {
+            await context.CallActivityAsync(nameof(Refund), bill, UntilAnswered);
+        }
+
+        return status == "paid";
     }
 }
 
@@ -42,4 +56,9 @@ public class Charge(Bank bank) : TaskActivity<Bill, bool>
 {
     public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) =>
         bank.ChargeAsync(idempotencyKey: bill.OrderId, bill.Total);
+}
+
+public class Refund(Bank bank) : TaskActivity<Bill, bool>
+{
+    public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) => bank.RefundAsync(bill.OrderId);
 }

@@ -19,6 +19,14 @@ app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService or
 
     return await orders.PlaceAsync(id, order) ? Results.Text("accepted") : Results.Conflict($"order {id} exists already");
 });
+app.MapDelete("/orders/{id}", async (string id, OrderService orders) => await orders.CancelAsync(id) switch
+{
+    null => Results.NotFound(),
+    { Status: "canceled" } => Results.Text("canceled"),
+    var order => Results.Conflict($"order {id} is {order.Status}"),
+});
+app.MapGet("/orders/{id}/changes", (string id, OrderService orders, CancellationToken stop) =>
+    TypedResults.ServerSentEvents(orders.WatchAsync(id, stop)));
 app.MapGet("/orders", (uint? minTotal, OrderService orders, CancellationToken stop) => orders.ListAsync(minTotal ?? 0, stop));
 app.MapHealthChecks("/health");
 app.Run();

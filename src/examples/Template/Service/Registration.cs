@@ -11,7 +11,7 @@ public static class Registration
         services.AddActorClusterService("orders", ReleaseDefaults.V0_10);   // owns the names below, and reports how it does
         services.AddAggregate<Order>();
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
-        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>());
+        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>());
         services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
         services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();

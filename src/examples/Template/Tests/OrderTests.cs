@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -8,16 +9,16 @@ public sealed class OrderTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
+    /// <summary>A decision is a plain function, so its test needs no host.</summary>
+    [Fact]
+    public void A_paid_order_cannot_be_canceled() => Assert.Empty(Order.Cancel(new("1", "tea", 5, "paid")));
+
     /// <summary>Each seed repeats other handlers, activities and requests, and loses other responses.</summary>
     [Fact]
     public Task An_order_is_charged_once_under_faults() => FaultMode.RunAsync(async faults =>
     {
         var bank = new Bank();
-        await using var host = await ActorClusterTestHost.StartAsync(services =>
-        {
-            services.AddOrders($"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false");
-            services.AddSingleton(bank);
-        });
+        await using var host = await StartAsync(bank);
         List<(string Id, OrderPlaced Placed)> requests = [("1", new("tea", 5)), ("2", new("piano", 5000))];
 
         // The restore loses both orders, but the bank keeps its charges.
@@ -37,4 +38,55 @@ public sealed class OrderTests : IDisposable
             requests.Reverse();   // callers come back in any order, so the events get other offsets
         });
     }, seeds: 5);
+
+    [Fact]
+    public Task A_cancel_that_races_the_charge_leaves_the_bank_nothing() => FaultMode.RunAsync(async faults =>
+    {
+        var bank = new SlowBank();
+        await using var host = await StartAsync(bank);
+        await using var scope = host.Services.CreateAsyncScope();
+        var orders = scope.ServiceProvider.GetRequiredService<OrderService>();
+        var store = host.Services.GetRequiredService<IAggregateStore<Order>>();
+        foreach (var id in new[] { "1", "2", "3" })
+        {
+            await faults.RetryAsync(() => orders.PlaceAsync(id, new("tea", 5)));
+        }
+
+        // The bank has the money of all three. The cancel of order 1 stops its payment, but the payment of order 2 is not told.
+        await bank.HasCharged.Task;
+        await faults.RetryAsync(() => orders.CancelAsync("1"));
+        await faults.RetryAsync(() => store.UpdateAsync("2", Order.Cancel));
+        bank.MayRespond.SetResult();
+        await host.Clock.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("paid", (await orders.CancelAsync("3"))?.Status);
+        Assert.Equal(["canceled", "canceled", "paid"], (await orders.ListAsync()).Select(order => order.Status));
+        Assert.Equal(["3"], bank.Charges.Keys);
+    }, seeds: 5);
+
+    private Task<ActorClusterTestHost> StartAsync(Bank bank) => ActorClusterTestHost.StartAsync(services =>
+    {
+        services.AddOrders($"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false");
+        services.AddSingleton(bank);
+    });
+
+    /// <summary>Takes the money of three orders, and responds when the test says so.</summary>
+    private sealed class SlowBank : Bank
+    {
+        public TaskCompletionSource HasCharged { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayRespond { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        {
+            var isAccepted = await base.ChargeAsync(idempotencyKey, total);
+            if (Charges.Count == 3)
+            {
+                HasCharged.TrySetResult();
+            }
+
+            await MayRespond.Task;
+            return isAccepted;
+        }
+    }
 }

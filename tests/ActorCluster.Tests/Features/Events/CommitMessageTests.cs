@@ -33,6 +33,8 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
     [InlineData("{'startWorkflows': [{'id': 'w'}]}")]
     [InlineData("{'raiseEvents': [{'id': 'missing', 'name': 'go'}]}")]
     [InlineData("{'cancelDelayed': [{'key': 'k'}]}")]
+    [InlineData("{'cancelWorkflows': [{'reason': 'r'}]}")]
+    [InlineData("{'cancelWorkflows': [{'id': '@entity@key'}]}")]
     [InlineData("{'acknowledge': {'topic': 't', 'group': 'g', 'member': 'm'}}")]
     [InlineData("{'acknowledge': {'topic': 't', 'group': 'g', 'member': 'm', 'offset': 1, 'delivery': 1}}")]
     public async Task Both_forms_get_the_same_refusal(string message)

@@ -2,6 +2,7 @@ using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Commits;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Workflows;
@@ -19,6 +20,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
     private readonly ServiceBench _bench;
     private readonly TaskHubService _hub;
     private readonly InstanceEndpoint _instances;
+    private readonly CommitActions _commits;
     private readonly ResponseEndpoint _responses;
     private readonly WorkersService _workers;
     private readonly WorkflowsApi _api;
@@ -36,7 +38,11 @@ public sealed class WorkflowServicesTests : PatientTestKit
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
         _hub = new(service, _bench.View, _ => null);
         _instances = new(service, _bench.Gate);
-        _responses = new(new(service), new CommitActions(WorkflowCommits.Read, _bench.Gate, _bench, capacity, settings.Requests));
+        var olderPeer = new FakePeers((_, _) => new Abilities(LogFormat.Minimum, 0), "n2");
+        var formats = new FormatGate(
+            olderPeer, () => LogFormat.Minimum, () => Task.CompletedTask, _ => throw new InvalidOperationException("an agreement"));
+        _commits = new(WorkflowCommits.Read, _bench.Gate, _bench, capacity, formats, settings.Requests);
+        _responses = new(new(service), _commits);
         _workers = new(service, _responses);
         _api = new(_bench, service);
     }
@@ -64,6 +70,16 @@ public sealed class WorkflowServicesTests : PatientTestKit
         var read = await _bench.ReadAsync(new EventsQuery("orders", new Offset(1), 10, 1000), Consistency.Local, default);
         Assert.Equal("placed", Assert.Single(((EventsResult)read.Result!).Events).Type);
         await stream.CancelAsync(working);
+    }
+
+    [Fact]
+    public async Task A_decision_is_not_applied_while_a_member_would_record_another_result()
+    {
+        var step = new WorkflowEvent(WorkflowEventKind.ActivityScheduled) { Data = """{"decided": {"commit": "IgFh", "result": "7"}}""" };
+
+        var prepared = await _commits.PrepareAsync(step, _bench.Call().Unary);
+
+        Assert.Equal((null, "unavailable"), (prepared.Commit, prepared.Failure?.Type));
     }
 
     /// <summary>Waits for the next turn, and returns a response to it.</summary>

@@ -35,12 +35,14 @@ internal sealed class CopiedState<T>(Bytes json, ValueSerializer values) : KeptS
     public override T Make() => values.Read<T>(json) ?? throw new JsonException("it is null");
 }
 
-/// <summary>An earlier state and the events after it, for a state that can be neither shared nor copied.</summary>
+/// <summary>An earlier state and the events after it, for a state that cannot be shared, and is not copied yet or cannot be.</summary>
 internal sealed class ReplayedState<T> : KeptState<T>
     where T : class
 {
     private const int BytesBesideData = 256;
     private const int BytesBesideHeader = 128;
+
+    private const int MaxEventsAfterCopy = 32;
 
     private readonly KeptState<T> _start;
     private readonly ImmutableList<StreamEvent> _events;
@@ -60,6 +62,12 @@ internal sealed class ReplayedState<T> : KeptState<T>
 
     /// <summary>A later state may be copyable again. Trying that costs a replay, so it waits until the events have doubled.</summary>
     public bool IsCopyDue => _events.Count >= 2 * _countAtFailure;
+
+    /// <summary>
+    /// Whether the events are few, and smaller than the copy before them. Applying them then costs less than proving a new copy, which
+    /// takes three more reads of the JSON and three comparisons.
+    /// </summary>
+    public bool IsCloseToCopy => _start is CopiedState<T> && _events.Count < MaxEventsAfterCopy && Bytes < 2 * _start.Bytes;
 
     public static long SizeOf(Event each) => each.RawData.Span.Length + BytesBesideData
         + each.Headers.Sum(header => BytesBesideHeader + (sizeof(char) * (header.Key.Length + header.Value.Length)));

@@ -47,12 +47,18 @@ internal sealed class StateKeeper<T>(ClusterCalls calls, KeptState<T> start)
             return new(null, bytes: 0);
         }
 
-        return AggregateType<T>.Instance.CanShareIdentity && ImmutableValues.SizeOf(state) is { } bytes ? new(state, bytes) : null;
+        var type = AggregateType<T>.Instance;
+        if (type.IsDeclaredImmutable)
+        {
+            return new(state, ObjectSizes.Estimate(state));
+        }
+
+        return type.CanShareIdentity && ImmutableValues.SizeOf(state) is { } bytes ? new(state, bytes) : null;
     }
 
     private KeptState<T>? Copy(T state, ReplayedState<T> replayed)
     {
-        if (replayed.IsCopyDue)
+        if (replayed.IsCopyDue && !replayed.IsCloseToCopy)
         {
             if (StateCopies.TryWrite(calls.Values, state, twin: replayed.Make(), out var problem) is { } copied)
             {

@@ -133,7 +133,9 @@ internal sealed class StreamCommand<T>(
     /// <summary>The data is copied, because the request may be sent after its caller has given up.</summary>
     private P.PublishRequest RequestOf(long version, object[] decided)
     {
-        NewEvent[] events = [.. StreamEvents.BatchOf(topic, key, version, decided).Events.Select(each => each.With(calls.Values))];
+        var batch = StreamEvents.BatchOf(topic, key, version, decided) with { IsChecked = true };
+        AppendGuard.Of(calls).Check([batch]);
+        NewEvent[] events = [.. batch.Events.Select(each => each.With(calls.Values))];
         if (EventHeaders.Of(calls).Collect() is { } headers)
         {
             events = Array.ConvertAll(events, headers.AddTo);

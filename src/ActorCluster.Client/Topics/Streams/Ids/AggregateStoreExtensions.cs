@@ -47,6 +47,12 @@ public static class AggregateStoreExtensions
         where T : class
         where TId : notnull => store.UpdateAsync(StreamKey.Of(id), requestId, decide, cancellationToken);
 
+    /// <inheritdoc cref="IAggregateStore{T}.WatchAsync"/>
+    public static IAsyncEnumerable<LoadedStream<T?>> WatchAsync<T, TId>(
+        this IAggregateStore<T> store, TId id, CancellationToken cancellationToken = default)
+        where T : class
+        where TId : notnull => store.WatchAsync(StreamKey.Of(id), cancellationToken);
+
     /// <inheritdoc cref="IAggregateStore{T}.EraseAsync"/>
     public static Task<long> EraseAsync<T, TId>(this IAggregateStore<T> store, TId id, CancellationToken cancellationToken = default)
         where T : class

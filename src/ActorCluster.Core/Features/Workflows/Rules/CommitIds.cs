@@ -32,7 +32,9 @@ internal readonly struct CommitIds(IStore store, string instanceId)
         }
     }
 
-    public Publish[] AddTo(IReadOnlyList<Publish> batches)
+    /// <param name="batches">The commit's events.</param>
+    /// <param name="space">Tells two tenants' instances of one ID apart; empty to leave it out.</param>
+    public Publish[] AddTo(IReadOnlyList<Publish> batches, string space)
     {
         var named = new Publish[batches.Count];
         for (var i = 0; i < named.Length; i++)
@@ -42,6 +44,11 @@ internal readonly struct CommitIds(IStore store, string instanceId)
             {
                 var cause = new StoreKey().Text(instanceId).Number(_earlierCommits).Number(i).Number(j);
                 cause.Number((long)EventDigest.Of(events[j]));
+                if (space != "")
+                {
+                    cause.Text(space);
+                }
+
                 events[j] = events[j] with { MessageId = DerivedMessageId.Of(batches[i].Topic, cause) };
             }
 

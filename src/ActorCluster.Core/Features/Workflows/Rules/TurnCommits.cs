@@ -33,7 +33,7 @@ internal sealed class TurnCommits(RuleContext context)
         var store = context.Get<KvStore>();
         var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
         CommitIds? ids = !context.Earlier.DerivesNoIds && CommitIds.AreNeededBy(commit) ? new CommitIds(context.Store, instanceId) : null;
-        var publishes = ids?.AddTo(commit.Batches) ?? commit.Batches;
+        var publishes = ids?.AddTo(commit.Batches, SpaceInIdsOf(instanceId, action)) ?? commit.Batches;
         var (results, rejection) = context.Get<INestedCommands>()
             .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. publishes], instanceId);
         if (rejection is not null)
@@ -43,6 +43,10 @@ internal sealed class TurnCommits(RuleContext context)
 
         ids?.NoteApplied();
         _written.UnionWith(WritesOf(commit).Select(NameOf));
+        if (!context.Earlier.IgnoresCommitResults && action.Tags?.GetValueOrDefault(WorkflowTags.CommitResult) is { } result)
+        {
+            return new(WorkflowEventKind.ActivityCompleted) { Data = result == "" ? null : result };
+        }
 
         // A topic's name needs no escapes.
         var batches = commit.Batches.Zip(results.OfType<Published>(), (batch, stored) =>
@@ -65,6 +69,12 @@ internal sealed class TurnCommits(RuleContext context)
         RejectionReason.NotFound => "not_found",
         _ => "invalid",
     };
+
+    /// <summary>An instance that began with earlier defaults keeps its IDs, so a restore repeats those that readers have seen.</summary>
+    private string SpaceInIdsOf(string instanceId, WorkflowEvent action) =>
+        action.Tag(WorkflowTags.Space) is { Length: > 0 } space && context.Open<WorkflowStore>().Instances.Find(instanceId)?.Defaults > 0
+            ? space
+            : "";
 
     private ReadOnlyMemory<byte> FirstWritten(WorkflowCommit commit) =>
         WritesOf(commit).Concat(commit.Conditions.Select(each => each.Keys.Key)).FirstOrDefault(key => _written.Contains(NameOf(key)));

@@ -197,14 +197,20 @@ internal class TopicsService(
         List<long>? versions = request.TakesVersions ? [] : null;
         var read = topics.PagesAsync(
             request.Topic, from, request.FromOffset == 0, cancellation, memory,
-            request.TakesBatches ? ClientMessages.MaySendAsStored : null, versions);
+            request.TakesBatches && request.Key == "" ? ClientMessages.MaySendAsStored : null, versions);
         await foreach (var page in read)
         {
+            if (request.Key != "" && !page.Any(each => each.Key == request.Key))
+            {
+                memory.Release();
+                continue;
+            }
+
             // In pieces, so that a slow client is not taken for one that stands still.
             var (piece, bytes) = (new P.EventPage(), 0);
             foreach (var (index, each) in page.Index())
             {
-                if (!each.IsErased)
+                if (!each.IsErased && (request.Key == "" || each.Key == request.Key))
                 {
                     piece.Events.Add(ClientMessages.Of(each, delivery: 0));
                     piece.Events[^1].Version = versions?.ElementAtOrDefault(index) ?? 0;

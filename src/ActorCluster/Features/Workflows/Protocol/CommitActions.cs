@@ -3,6 +3,7 @@ using ActorCluster.Admission;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
@@ -11,6 +12,7 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
+using ActorCluster.StateMachine;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Workflows.Protocol;
@@ -21,12 +23,22 @@ internal delegate TurnCommit CommitReader(string json);
 
 /// <summary>The comparisons of <paramref name="Keys"/> are the conditions. The history keeps <paramref name="Json"/>.</summary>
 internal sealed record TurnCommit(
-    TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches, string Json);
+    TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches, string Json)
+{
+    /// <summary>The result of the commit's decisions; empty for none. Null: the step returns revision and offsets.</summary>
+    public string? Result { get; init; }
+
+    /// <summary>Why a decision has refused; null if none has.</summary>
+    public string? Refusal { get; init; }
+}
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
 internal sealed class CommitActions(
-    CommitReader read, AccessGate gate, IClientCommands commands, NodeCapacity capacity, RequestSettings limits)
+    CommitReader read, AccessGate gate, IClientCommands commands, NodeCapacity capacity, FormatGate formats, RequestSettings limits)
 {
+    /// <summary>The name of the space; null for the default space.</summary>
+    public string? Space { get; init; }
+
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
     /// <param name="call">The worker's call, whose permissions count.</param>
@@ -34,8 +46,14 @@ internal sealed class CommitActions(
     {
         try
         {
-            var (keys, streams, batches, json) = read(action.Data ?? "");
-            action = action with { Data = json };
+            var commit = read(action.Data ?? "");
+            var (keys, streams, batches, json) = commit;
+            action = action with { Data = json, Tags = TagsOf(action, commit) };
+            if (await FailureOfDecisionAsync(commit, call.RequestAborted) is { } failure)
+            {
+                return action with { Failure = failure };
+            }
+
             if (Client.Wire.HeaderTags.Read(action.Tags) is { } headers)
             {
                 batches = WithHeaders(batches, new(headers, passOn: []));
@@ -80,6 +98,45 @@ internal sealed class CommitActions(
         foreach (var operation in operations)
         {
             await caller.AuthorizeAsync(operation);
+        }
+    }
+
+    /// <summary>Only a node sets these two tags.</summary>
+    private Dictionary<string, string>? TagsOf(WorkflowEvent action, TurnCommit commit)
+    {
+        var tags = action.Tags?.ToDictionary() ?? [];
+        tags.Remove(WorkflowTags.Space);
+        tags.Remove(WorkflowTags.CommitResult);
+        if (Space is not null)
+        {
+            tags[WorkflowTags.Space] = Space;
+        }
+
+        if (commit.Result is not null)
+        {
+            tags[WorkflowTags.CommitResult] = commit.Result;
+        }
+
+        return tags.Count == 0 ? null : tags;
+    }
+
+    /// <summary>A member of an earlier release would apply the commit, and record another result.</summary>
+    private async ValueTask<WorkflowFailure?> FailureOfDecisionAsync(TurnCommit commit, CancellationToken cancellation)
+    {
+        if (commit.Refusal is { } refusal)
+        {
+            return WorkflowFailure.Permanent(Client.ErrorCodes.Refused, refusal);
+        }
+
+        try
+        {
+            return commit.Result is null || await formats.CanUseAsync(LogFormat.ThatAdded(LogKind.AgreeOnServices), cancellation)
+                ? null
+                : new(Client.ErrorCodes.Unavailable, "a decision in a workflow needs release 0.10 at all members: upgrade them");
+        }
+        catch (ReadUnavailableException alone)
+        {
+            return new(Client.ErrorCodes.Unavailable, alone.Message);
         }
     }
 

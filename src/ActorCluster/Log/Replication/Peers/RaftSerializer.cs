@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -13,6 +14,7 @@ namespace ActorCluster.Raft;
 /// <summary>
 /// Serializes messages between members compactly: the envelopes of their roles, membership changes, and bootstrap messages.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string PeerManifest = "M";

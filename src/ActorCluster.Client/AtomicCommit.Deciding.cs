@@ -1,0 +1,149 @@
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Commands;
+using static ActorCluster.Client.Topics.EventWire;
+using P = ActorCluster.Client.Wire.Commits;
+
+namespace ActorCluster.Client;
+
+/// <content>Decisions on aggregates, whose events join the commit.</content>
+public sealed partial class AtomicCommit
+{
+    /// <summary>Null unless the commit belongs to a handler, or to a function that runs again after a conflict.</summary>
+    internal CommitLoads? Loads { get; init; }
+
+    /// <summary>The streams to which decisions have added events.</summary>
+    internal List<StreamName> DecidedStreams { get; } = [];
+
+    /// <summary>How many streams it has loaded.</summary>
+    internal int LoadCount { get; private set; }
+
+    /// <summary>
+    /// Runs a decision on an aggregate's current state, checks its events with <c>Apply</c>, and adds them to the commit. If another writer
+    /// changes the stream first, the handler or the function that has this commit runs again. A later decision sees these events.
+    /// </summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
+    /// <returns>The state with the new events. They are stored only when the commit is applied.</returns>
+    /// <exception cref="InvalidOperationException">The commit was made with <c>new</c>, so nothing could decide again.</exception>
+    public Task<T?> UpdateAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return RunAsync(id, requestId: null, decide);
+    }
+
+    /// <summary>Updates an aggregate once for each <paramref name="requestId"/>. A repeat is not decided again.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="requestId">A stream remembers the last 1,000 requests that appended events.</param>
+    /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/returns|/exception"/>
+    public Task<T?> UpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        ArgumentException.ThrowIfNullOrEmpty(requestId);
+        ArgumentNullException.ThrowIfNull(decide);
+        return RunAsync(id, requestId, decide);
+    }
+
+    /// <summary>
+    /// Returns an aggregate's state, with the events that this commit has for it. The commit is applied only if no other writer changes the
+    /// stream first. Otherwise the handler or the function that has this commit runs again.
+    /// </summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <returns>Null for a stream without events.</returns>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task<T?> LoadAsync<T>(object id)
+        where T : class => RunAsync<T>(id, requestId: null, decide: null);
+
+    /// <summary>Runs the application's code, which fills the commit. A later addition would be lost, so it throws.</summary>
+    /// <exception cref="InvalidOperationException">The code has not awaited one of its decisions.</exception>
+    internal async Task FillAsync(Func<AtomicCommit, Task> fill)
+    {
+        try
+        {
+            await fill(this).ConfigureAwait(false);
+            if (Loads is { IsRunning: true })
+            {
+                throw new InvalidOperationException("the commit's UpdateAsync or LoadAsync still runs: await it before you return");
+            }
+        }
+        finally
+        {
+            _isClosed = true;
+        }
+    }
+
+    private Task<T?> RunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>>? decide)
+        where T : class
+    {
+        var loads = Loads ?? throw new InvalidOperationException(
+            "this commit cannot decide, because nothing would run it again after a conflict: "
+            + "use a handler's Commit, or the one that CommitAsync(async commit => ...) passes to your function");
+        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        var key = id as string ?? StreamKey.Of(id);
+        ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
+        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, key, requestId, decide));
+    }
+
+    private async Task<T?> DecideAsync<T>(
+        CommitLoads loads, string topic, string key, string? requestId, Func<T?, IEnumerable<object>>? decide)
+        where T : class
+    {
+        var earlier = EventsOfStream(topic, key, headers: null);
+        var (stream, state) = await StateOfAsync<T>(loads, topic, key, earlier).ConfigureAwait(false);
+        if (decide is null || (requestId is not null && stream.Requests.Contains(requestId)))
+        {
+            return state;
+        }
+
+        // The decision may have changed its object, so the result is a new one even without events.
+        object[] decided = [.. decide(state)];
+        if (decided.Length == 0)
+        {
+            return await loads.StateAfterAsync(topic, key, stream, earlier).ConfigureAwait(false);
+        }
+
+        AggregateType<T>.Instance.RequireMethodsFor(decided);
+        var batch = StreamEvents.BatchOf(topic, key, stream.Version, decided);
+        NewEvent[] events = HeadersOfParts?.Invoke() is { } headers ? [.. batch.Events.Select(headers.AddTo)] : [.. batch.Events];
+        if (requestId is not null)
+        {
+            events[0] = RecentRequests.Marked(events[0], requestId);
+        }
+
+        var after = await loads.StateAfterAsync(topic, key, stream, [.. earlier, .. events]).ConfigureAwait(false);
+        AddBatch(batch with { Events = events, IsChecked = true });
+        DecidedStreams.Add(new(loads.Calls.Space, topic, key));
+        return after;
+    }
+
+    private async Task<(FoldedStream<T> Stream, T? State)> StateOfAsync<T>(
+        CommitLoads loads, string topic, string key, List<NewEvent> earlier)
+        where T : class
+    {
+        if (loads.Find<T>(topic, key) is { } known)
+        {
+            return (known, await loads.StateAfterAsync(topic, key, known, earlier).ConfigureAwait(false));
+        }
+
+        var (stream, state) = await loads.LoadAsync<T>(topic, key).ConfigureAwait(false);
+        Add((request, _) => RequireVersion(request, topic, key, stream.Version));
+        LoadCount++;
+        _origins.Add(loads.Calls.Origin, "stream", key);
+        _origins.AddLog(stream.LogId, key);
+        return (stream, earlier.Count == 0 ? state : await loads.StateAfterAsync(topic, key, stream, earlier).ConfigureAwait(false));
+    }
+
+    /// <summary>An append at that version is the same condition, and does not count toward the limit on conditions.</summary>
+    private void RequireVersion(P.CommitRequest request, string topic, string key, long version)
+    {
+        if (!_batches.Exists(batch => AppendsTo(batch, topic) && batch.ExpectedVersions?.GetValueOrDefault(key, -1) == version))
+        {
+            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version });
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using ActorCluster.Client.Values;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>What a step does between two attempts at its commit. This is orchestrator code.</summary>
+internal static class CommitPauses
+{
+    /// <summary>About eight hours of <see cref="Pauses"/>.</summary>
+    private const int MaxAttempts = 100;
+
+    private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
+
+    /// <summary>Waits for the next attempt. After each hundredth, the step is parked until an operator retries or skips it.</summary>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="attempt">The number of the failed attempt, from 1.</param>
+    /// <param name="cause">Why it has failed.</param>
+    /// <param name="needsTime">Whether the cause takes time to end, unlike a lost race.</param>
+    /// <returns>False if an operator has skipped the step.</returns>
+    public static async Task<bool> WaitAsync(TaskOrchestrationContext context, int attempt, string cause, bool needsTime)
+    {
+        if (attempt % MaxAttempts == 0)
+        {
+            return await OrchestratorState.AskToRetryAsync(context, $"its commit was refused {attempt} times: {cause}");
+        }
+
+        if (needsTime)
+        {
+            await context.CreateTimer(Pauses.After(attempt), CancellationToken.None);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,110 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Workflows.Worker;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>
+/// Steps that decide on aggregates. The worker runs the decision outside the orchestrator, on the current state. One log entry stores its
+/// events and records its result, so a replay never decides again. They need a worker of <see cref="WorkflowServices.AddWorkflows"/>.
+/// </summary>
+/// <remarks>
+/// A step decides again if another writer came first, and waits while the disk or quota is full. After 100 attempts it is parked until an
+/// operator retries it, or skips it and so makes it throw. A decision must neither use the context nor assign to the orchestrator's
+/// variables, because a replay does not run it.
+/// </remarks>
+public static class DecisionExtensions
+{
+    /// <summary>Runs a decision on an aggregate, checks its events with <c>Apply</c>, and appends them exactly once.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="decide">Gets null for a stream without events.</param>
+    /// <exception cref="DecisionRefusedException">The decision or an <c>Apply</c> has thrown, and nothing was changed.</exception>
+    /// <exception cref="ActorClusterException">The cluster has refused the commit, and nothing was changed.</exception>
+    public static Task UpdateAsync<T>(this TaskOrchestrationContext context, object id, Func<T?, IEnumerable<object>> decide)
+        where T : class => context.UpdateAsync<T, object?>(id, decide, static _ => null);
+
+    /// <summary>As <see cref="UpdateAsync{T}"/>, and returns a part of the new state.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <typeparam name="TResult">Is recorded like an activity's result.</typeparam>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="decide">Gets null for a stream without events.</param>
+    /// <param name="select">Gets the state with the new events, and picks what the workflow needs to know.</param>
+    /// <inheritdoc cref="UpdateAsync{T}" path="/exception"/>
+    public static Task<TResult> UpdateAsync<T, TResult>(
+        this TaskOrchestrationContext context, object id, Func<T?, IEnumerable<object>> decide, Func<T?, TResult> select)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        ArgumentNullException.ThrowIfNull(select);
+        var key = id as string ?? StreamKey.Of(id);
+        ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
+
+        // Replays compare the name. A topic outlasts a renamed class.
+        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        return context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false)));
+    }
+
+    /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="name">Tells the workflow's commits apart, such as "reserve". Changing it needs a new version.</param>
+    /// <param name="decide">Fills the commit, which may not start, signal or cancel workflows and sagas.</param>
+    /// <inheritdoc cref="UpdateAsync{T}" path="/exception"/>
+    public static Task CommitAsync(this TaskOrchestrationContext context, string name, Func<AtomicCommit, Task> decide)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return context.CommitAsync(name, RunAsync);
+
+        async Task<object?> RunAsync(AtomicCommit commit)
+        {
+            await decide(commit).ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    /// <inheritdoc cref="CommitAsync(TaskOrchestrationContext, string, Func{AtomicCommit, Task})"/>
+    /// <returns>The function's result, which is recorded like an activity's.</returns>
+    public static async Task<TResult> CommitAsync<TResult>(
+        this TaskOrchestrationContext context, string name, Func<AtomicCommit, Task<TResult>> decide)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(decide);
+        var activity = $"{WorkflowExtensions.CommitActivity}:{name}";
+        string? lastConflict = null;
+        for (var attempt = 1; ; attempt++)
+        {
+            TaskFailureDetails failure;
+            try
+            {
+                var input = new DecisionInput(RunAsync, HasLost: lastConflict is not null);
+                return await context.CallActivityAsync<TResult>(activity, input, TurnDecisions.Options);
+            }
+            catch (TaskFailedException failed)
+            {
+                failure = failed.FailureDetails;
+            }
+
+            var (code, message) = (failure.ErrorType, failure.ErrorMessage);
+            if (code == ErrorCodes.Refused)
+            {
+                throw DecisionRefusedException.Parse(message);
+            }
+
+            // The message names the expected version. If it comes twice, the function has a condition that stays false.
+            var hasLostRace = code == ErrorCodes.Conflict && message != lastConflict;
+            var needsTime = code is ErrorCodes.NoSpace or ErrorCodes.Unavailable;
+            if (!(hasLostRace || needsTime) || !await CommitPauses.WaitAsync(context, attempt, message, needsTime))
+            {
+                throw new ActorClusterException(code, message);
+            }
+
+            lastConflict = hasLostRace ? message : null;
+        }
+
+        async Task<object?> RunAsync(AtomicCommit commit) => await decide(commit).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,24 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Client;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>The input of a step that decides. The worker runs the function, and sends its outcome in place of this input.</summary>
+/// <param name="Decide">Fills the commit, and returns the step's result.</param>
+/// <param name="HasLost">Whether the step's last attempt has lost to another writer.</param>
+[JsonConverter(typeof(Converter))]
+internal sealed record DecisionInput(Func<AtomicCommit, Task<object?>> Decide, bool HasLost)
+{
+    /// <summary>If it reaches the cluster, the step fails with this message.</summary>
+    public const string Placeholder = """{"refusal":"a decision in a workflow needs a worker of AddWorkflows"}""";
+
+    private sealed class Converter : JsonConverter<DecisionInput>
+    {
+        public override DecisionInput Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("a decision cannot be read from a history");
+
+        public override void Write(Utf8JsonWriter writer, DecisionInput value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(Placeholder, skipInputValidation: true);
+    }
+}

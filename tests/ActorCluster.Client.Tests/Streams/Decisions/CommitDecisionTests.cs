@@ -1,0 +1,158 @@
+using ActorCluster.Client;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Streams.Decisions;
+
+public sealed class CommitDecisionTests : ProductHost
+{
+    [Fact]
+    public async Task A_second_decision_on_a_stream_sees_the_first_and_its_refusal_changes_nothing()
+    {
+        await Products.UpdateAsync("cup", Product.Add(5));
+
+        await Assert.ThrowsAsync<SoldOutException>(() => TakeTwiceAsync(4));
+        Assert.Equal(5, await LeftAsync("cup"));
+
+        Assert.Equal([3, 1], (await TakeTwiceAsync(2)).Select(product => product!.Left));
+        Assert.Equal(1, await LeftAsync("cup"));
+
+        Task<Product?[]> TakeTwiceAsync(int units) => Cluster.CommitAsync(commit =>
+            Task.WhenAll(commit.UpdateAsync("cup", Product.Take(units)), commit.UpdateAsync("cup", Product.Take(units))));
+    }
+
+    [Fact]
+    public async Task An_event_that_Apply_rejects_is_not_added()
+    {
+        await Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", Product.Add(1));
+            await Assert.ThrowsAsync<ArgumentException>(() => commit.UpdateAsync("cup", Product.Add(0)));
+        });
+
+        Assert.Equal(1, (await Products.LoadAsync("cup")).Version);
+    }
+
+    [Theory]
+    [InlineData("loaded")]
+    [InlineData("updated")]
+    public async Task The_function_runs_again_if_a_stream_has_changed(string changed)
+    {
+        var runs = 0;
+        var seen = await Cluster.CommitAsync(async commit =>
+        {
+            var loaded = await commit.LoadAsync<Product>("loaded");
+            var updated = await commit.UpdateAsync("updated", Product.Add(1));
+            await (++runs == 1 ? Products.UpdateAsync(changed, Product.Add(10)) : Task.CompletedTask);
+            return (loaded?.Left ?? 0) + updated!.Left;
+        });
+
+        Assert.Equal((2, 11), (runs, seen));
+    }
+
+    [Fact]
+    public async Task A_condition_that_stays_false_ends_the_call()
+    {
+        var runs = 0;
+        var conflict = await Assert.ThrowsAsync<ActorClusterException>(() => Cluster.CommitAsync(commit =>
+        {
+            runs++;
+            return commit.IfExists("missing").UpdateAsync("cup", Product.Add(1));
+        }));
+
+        Assert.Equal((ErrorCodes.Conflict, 2, null), (conflict.Code, runs, await LeftAsync("cup")));
+    }
+
+    [Fact]
+    public async Task A_repeated_request_is_not_decided_again()
+    {
+        for (var times = 0; times < 2; times++)
+        {
+            Assert.Equal(new(3), await Cluster.CommitAsync(commit => commit.UpdateAsync("cup", "request-1", Product.Add(3))));
+        }
+
+        Assert.Equal(new(3), (await Products.UpdateAsync("cup", "request-1", Product.Add(3))).State);
+    }
+
+    [Fact]
+    public async Task Transfers_in_both_directions_take_turns_and_keep_the_sum()
+    {
+        await Task.WhenAll(Products.UpdateAsync("a", Product.Add(100)), Products.UpdateAsync("b", Product.Add(100)));
+        var runs = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => Cluster.CommitAsync(async commit =>
+        {
+            Interlocked.Increment(ref runs);
+            await commit.UpdateAsync(number % 4 == 0 ? "a" : "b", Product.Take(1));
+            await commit.UpdateAsync(number % 4 == 0 ? "b" : "a", Product.Add(1));
+        })));
+
+        Assert.Equal((150, 50), (await LeftAsync("a"), await LeftAsync("b")));
+        Assert.InRange(runs, 100, 320);
+    }
+
+    [Fact]
+    public async Task Two_instances_sell_no_more_than_the_stock()
+    {
+        await Products.UpdateAsync("cup", Product.Add(30));
+        using var other = NewInstance();
+
+        var failures = await Task.WhenAll(Enumerable.Range(0, 40).Select(number => Record.ExceptionAsync(() =>
+            (number % 2 == 0 ? Cluster : other).CommitAsync(commit => commit.UpdateAsync("cup", Product.Take(1))))));
+
+        Assert.Equal(10, failures.Count(failure => failure is SoldOutException));
+        Assert.Equal((30, 0), (failures.Count(failure => failure is null), await LeftAsync("cup")));
+    }
+
+    [Fact]
+    public async Task A_hundred_handlers_for_one_product_use_no_attempt()
+    {
+        await Products.UpdateAsync("cup", Product.Add(60));
+        var runs = 0;
+        Script = async wish =>
+        {
+            Interlocked.Increment(ref runs);
+            try
+            {
+                await wish.Commit.UpdateAsync(wish.Data.Product, Product.Take(1));
+                await wish.Commit.UpdateAsync("sold", Product.Add(1));
+            }
+            catch (SoldOutException)
+            {
+                wish.Commit.Put($"refused/{wish.Key}", "");
+            }
+        };
+
+        Assert.Equal(0, await WishAsync(times: 100));
+        Assert.Equal((0, 60), (await LeftAsync("cup"), await LeftAsync("sold")));
+        Assert.InRange(runs, 100, 320);
+    }
+
+    [Fact]
+    public async Task A_decision_that_is_not_awaited_fails_its_commit()
+    {
+        var deciding = new TaskCompletionSource();
+        using var mayEnd = new ManualResetEventSlim();
+
+        var mistake = await Assert.ThrowsAsync<InvalidOperationException>(() => Cluster.CommitAsync(commit =>
+        {
+            _ = Task.Run(() => commit.Put("key", "").UpdateAsync<Product>("cup", _ =>
+            {
+                Task.Run(deciding.SetResult);
+                mayEnd.Wait();
+                return [];
+            }));
+            return deciding.Task;
+        }));
+        mayEnd.Set();
+
+        Assert.Contains("await it", mistake.Message);
+        Assert.Null(await Cluster.Keys.GetAsync("key"));
+    }
+
+    [Fact]
+    public async Task Only_a_commit_that_can_run_again_decides_and_only_the_client_sends_it()
+    {
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new AtomicCommit().UpdateAsync("cup", Product.Add(1)));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Cluster.CommitAsync(commit => Cluster.CommitAsync(commit.Put("k", ""))));
+    }
+}

@@ -1,0 +1,87 @@
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Workflows;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>What the defaults of release 0.10 change in a workflow's commits. An instance keeps the defaults that it began with.</summary>
+public sealed class UncheckedCommitTests : Deployments
+{
+    [Theory]
+    [InlineData("commit")]
+    [InlineData("last commit")]
+    [InlineData("activity")]
+    public async Task A_plain_publish_to_an_aggregate_is_refused_unless_the_instance_began_earlier(string way)
+    {
+        using (var earlier = await StartServiceAsync(ReleaseDefaults.V0_9))
+        {
+            await Client.ScheduleNewOrchestrationInstanceAsync("flow", way, new StartOrchestrationOptions("earlier"));
+            await Client.WaitForInstanceStartAsync("earlier");
+            await earlier.StopAsync();
+        }
+
+        using var later = await StartServiceAsync(ReleaseDefaults.V0_10);
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", way, new StartOrchestrationOptions("later"));
+        await Task.WhenAll(Client.RaiseEventAsync("earlier", "go", true), Client.RaiseEventAsync("later", "go", true));
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync("earlier")).RuntimeStatus);
+        Assert.Contains("context.UpdateAsync<Shelf>", (await EndAsync("later")).FailureDetails?.ErrorMessage);
+        Assert.Equal(["earlier"], await Cluster.Topics.ReadAsync("shelves").Select(each => each.Key).ToListAsync());
+    }
+
+    [Theory]
+    [InlineData(ReleaseDefaults.V0_9, 1)]
+    [InlineData(ReleaseDefaults.V0_10, 2)]
+    public async Task Two_tenants_instances_of_one_ID_derive_different_message_IDs_with_the_new_defaults(ReleaseDefaults defaults, int ids)
+    {
+        string[] tenants = ["fee-a", "fee-b"];
+        foreach (var tenant in tenants)
+        {
+            await Cluster.Spaces.CreateAsync(tenant);
+            await Cluster.InSpace(tenant).CommitAsync(new AtomicCommit().StartWorkflow("fee", id: "january"));
+        }
+
+        using var service = await StartServiceAsync(defaults, spaces: "fee-*");
+
+        var fees = await Task.WhenAll(tenants.Select(tenant =>
+            Cluster.InSpace(tenant).Topics.SubscribeAsync("shelves").FirstAsync().AsTask()));
+        Assert.Equal(ids, fees.Select(fee => fee.MessageId).OfType<string>().Distinct().Count());
+    }
+
+    private static async Task PublishAsync(TaskOrchestrationContext context, string way)
+    {
+        await context.WaitForExternalEvent<bool>("go");
+        var commit = new AtomicCommit().Publish(context.InstanceId, new Filled(1));
+        await (way switch
+        {
+            "commit" => context.CommitAsync(commit),
+            "last commit" => context.CommitLastAsync(commit),
+            _ => context.CallActivityAsync("publish", new Filled(1)),
+        });
+    }
+
+    private async Task<IHost> StartServiceAsync(ReleaseDefaults defaults, string? spaces = null)
+    {
+        IHost host = null!;
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddClusterApi(_ => Node.CreateClient());
+        var worker = builder.Services.AddActorClusterService("shelves", defaults).AddAggregate<Shelf>().AddWorkflows(tasks => tasks
+            .AddOrchestratorFunc<string>("flow", PublishAsync)
+            .AddOrchestratorFunc("fee", context => context.UpdateAsync<Shelf>("fees", _ => [new Filled(49)]))
+            .AddActivityFunc<Filled, long>("publish", (context, filled) =>
+                host.Services.GetRequiredService<ITopicsClient>().PublishAsync(context.InstanceId, filled)));
+        if (spaces is not null)
+        {
+            worker.InSpaces(spaces);
+        }
+
+        host = builder.Build();
+        await Task.Run(() => host.StartAsync());
+        return host;
+    }
+}
