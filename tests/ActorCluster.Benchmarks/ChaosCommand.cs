@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using ActorCluster.Benchmarks.Payments;
 using ActorCluster.Core.Histories;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Faults.Accounts;
@@ -65,6 +66,7 @@ internal static class ChaosCommand
         await using var cluster = await FaultCluster.StartAsync(network, settings, Spares, servesKafka: true);
         await using var deployment = new AccountDeployment(cluster, network);
         await deployment.StartAsync();
+        await using var shop = await ShopDeployment.StartAsync(cluster);
         using var services = new ServiceFaults(cluster, deployment, network);
         Fault[] faults = [.. Fault.Of(network).Concat(deployment.Faults).Concat(services.All).Where(each => each.Name.Contains(only, StringComparison.Ordinal))];
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
@@ -78,12 +80,13 @@ internal static class ChaosCommand
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
+            var payments = shop.StartLoad((seed * MaxRounds) + rounds);
             broken = await StrikeAsync(cluster, load, accounts, fault, random);
             try
             {
                 broken ??= await Verdicts.FirstBrokenAsync(
                     side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync(),
-                    accounts.StopAndJudgeAsync());
+                    accounts.StopAndJudgeAsync(), payments.StopAndJudgeAsync());
             }
             catch (Client.ActorClusterException gaveUp)
             {
@@ -91,10 +94,10 @@ internal static class ChaosCommand
             }
 
             rounds++;
-            operations += load.Count + side.Count + orders.Count + kafka.Count + accounts.Count;
+            operations += load.Count + side.Count + orders.Count + kafka.Count + accounts.Count + payments.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
-            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; {(broken is null ? "ok" : "BROKEN")}");
+            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; orders: {payments}; {(broken is null ? "ok" : "BROKEN")}");
             foreach (var error in load.Errors.Take(ErrorsShown)) Console.WriteLine($"      {error}");
             if (broken is not null) return await ReportAsync(broken, load.Errors, cluster, deployment);
         }

@@ -19,6 +19,8 @@ internal static class CommandsCommand
         new("One stream, 64 callers", Callers: 64, Length: 1, IsContended: true),
     ];
 
+    private static readonly StockShape[] CartShapes = [new("Carts of 200 lines, 8 callers", Callers: 8, Length: CartLine.PerCart)];
+
     private static readonly Option<string[]> Only = new("--only")
     {
         Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there",
@@ -27,6 +29,7 @@ internal static class CommandsCommand
     };
 
     private static readonly Option<string> Shape = new("--shape") { Description = "Only the loads whose title contains this" };
+    private static readonly Option<bool> Carts = new("--carts") { Description = "States of 200 lines in place of one number" };
     private static readonly Option<int> Rounds = Number("--rounds", "The systems take turns in each", 3);
     private static readonly Option<int> Seconds = Number("--seconds", "Of each load in a turn", 2);
     private static readonly Option<int> WarmUp = Number("--warm-up", "Seconds for each system, until its code is optimized", 16);
@@ -36,7 +39,7 @@ internal static class CommandsCommand
         Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Peer);
         var command = new Command("commands", "Measures commands on short, long and busy streams with their rows, beside Marten")
         {
-            Only, Shape, Rounds, Seconds, WarmUp,
+            Only, Shape, Carts, Rounds, Seconds, WarmUp,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -47,7 +50,9 @@ internal static class CommandsCommand
                 OrderedDictionary<string, StockLoad> loads = [];
                 foreach (var name in parsed.GetValue(Only)!)
                 {
-                    var room = await StartAsync(name, server, started);
+                    var room = await (parsed.GetValue(Carts)
+                        ? StartAsync<CartRecord, CartClass>(name, server, started)
+                        : StartAsync<StockRecord, StockClass>(name, server, started));
                     started.Push(room);
                     loads[name] = new(room);
                 }
@@ -68,27 +73,30 @@ internal static class CommandsCommand
     private static Option<int> Number(string name, string description, int standard) =>
         new(name) { Description = description, DefaultValueFactory = _ => standard };
 
-    private static async Task<IStockroom> StartAsync(string name, PostgresServer? server, Stack<IAsyncDisposable> started)
+    private static async Task<IStockroom> StartAsync<TRecord, TClass>(string name, PostgresServer? server, Stack<IAsyncDisposable> started)
+        where TRecord : class, IStock
+        where TClass : class, IStock
     {
         if (name is "nodes" or "instances")
         {
             var nodes = new OwnBroker(version: null, 3);
             started.Push(nodes);
             await nodes.StartAsync();
-            return await OwnStockroom<StockRecord>.StartAsync(nodes.Endpoints, instances: name == "nodes" ? 1 : 3);
+            return await OwnStockroom<TRecord>.StartAsync(nodes.Endpoints, instances: name == "nodes" ? 1 : 3);
         }
 
         return await (name switch
         {
-            "record" => OwnStockroom<StockRecord>.StartAsync(),
-            "class" => OwnStockroom<StockClass>.StartAsync(),
-            _ => MartenStockroom.StartAsync(server!.NewDatabase()),
+            "record" => OwnStockroom<TRecord>.StartAsync(),
+            "class" => OwnStockroom<TClass>.StartAsync(),
+            _ => MartenStockroom<TClass>.StartAsync(server!.NewDatabase()),
         });
     }
 
     private static async Task CompareAsync(OrderedDictionary<string, StockLoad> loads, ParseResult parsed)
     {
-        var shapes = Array.FindAll(Shapes, shape => shape.Title.Contains(parsed.GetValue(Shape) ?? "", StringComparison.OrdinalIgnoreCase));
+        var all = parsed.GetValue(Carts) ? CartShapes : Shapes;
+        var shapes = Array.FindAll(all, shape => shape.Title.Contains(parsed.GetValue(Shape) ?? "", StringComparison.OrdinalIgnoreCase));
         foreach (var (load, shape) in from load in loads.Values from shape in shapes select (load, shape))
         {
             await load.MeasureAsync(shape with { Length = Math.Min(shape.Length, 1000) }, (double)parsed.GetValue(WarmUp) / shapes.Length);

@@ -6,7 +6,8 @@ using Marten.Events.Projections;
 namespace ActorCluster.Benchmarks.Commands;
 
 /// <summary>Marten with quick appends. Its inline snapshots are its rows, and it loads an aggregate from them.</summary>
-internal sealed class MartenStockroom(DocumentStore store) : IStockroom
+internal sealed class MartenStockroom<T>(DocumentStore store) : IStockroom
+    where T : class, IStock
 {
     public static async Task<IStockroom> StartAsync(string postgres)
     {
@@ -17,10 +18,10 @@ internal sealed class MartenStockroom(DocumentStore store) : IStockroom
             options.Events.StreamIdentity = StreamIdentity.AsString;
             options.Events.AppendMode = EventAppendMode.Quick;
             options.Events.UseIdentityMapForAggregates = true;
-            options.Projections.Snapshot<StockClass>(SnapshotLifecycle.Inline);
+            options.Projections.Snapshot<T>(SnapshotLifecycle.Inline);
         });
         await store.Storage.ApplyAllConfiguredChangesToDatabaseAsync();
-        return new MartenStockroom(store);
+        return new MartenStockroom<T>(store);
     }
 
     /// <summary>A contended stream is locked, so that no command has to be repeated.</summary>
@@ -28,8 +29,8 @@ internal sealed class MartenStockroom(DocumentStore store) : IStockroom
     {
         await using var session = store.LightweightSession();
         var stream = await (isContended
-            ? session.Events.FetchForExclusiveWriting<StockClass>(key)
-            : session.Events.FetchForWriting<StockClass>(key));
+            ? session.Events.FetchForExclusiveWriting<T>(key)
+            : session.Events.FetchForWriting<T>(key));
         stream.AppendMany(Enumerable.Repeat<object>(new Moved(1), events));
         await session.SaveChangesAsync();
     }
@@ -39,7 +40,7 @@ internal sealed class MartenStockroom(DocumentStore store) : IStockroom
     public async Task<long> SumAsync()
     {
         await using var session = store.QuerySession();
-        return (await QueryableExtensions.ToListAsync(session.Query<StockClass>())).Sum(row => (long)row.Amount);
+        return (await QueryableExtensions.ToListAsync(session.Query<T>())).Sum(row => (long)row.Amount);
     }
 
     public ValueTask DisposeAsync() => store.DisposeAsync();

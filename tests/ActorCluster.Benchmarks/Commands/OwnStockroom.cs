@@ -69,6 +69,7 @@ internal sealed class OwnStockroom<T> : IStockroom
 
     private sealed class StockDb(DbContextOptions<StockDb> options) : DbContext(options)
     {
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<T>();
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<T>(AggregateMapping.ComplexTypes);
     }
 }

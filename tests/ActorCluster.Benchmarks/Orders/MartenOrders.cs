@@ -1,7 +1,6 @@
 using JasperFx.Events;
 using Marten;
 using Marten.Events.Aggregation;
-using Wolverine.Marten;
 
 namespace ActorCluster.Benchmarks.Orders;
 
@@ -14,13 +13,22 @@ public sealed record ChargeOrder(string Id, uint Total);
 
 public sealed record OrderCharged(string Id, bool IsPaid);
 
-public sealed record OrderDocument(string Id, string Item, uint Total, string Status, long Events);
+public sealed record OrderDocument(string Id, string Item, uint Total, string Status, long Events)
+{
+    /// <summary>The state that the template's decisions take.</summary>
+    public Order ToOrder() => new(Id, Item, Total, Status);
+}
 
 public static class PlaceOrderHandler
 {
-    /// <summary>One transaction starts the stream and puts the message into the durable queue. It needs no load.</summary>
-    public static (IStartStream Stream, PayOrder Next) Handle(PlaceOrder command) =>
-        (MartenOps.StartStream<OrderDocument>(command.Id, command.Placed), new PayOrder(command.Id, command.Placed.Total));
+    /// <summary>One transaction starts the stream and puts the message into the durable queue.</summary>
+    public static async Task<PayOrder?> Handle(PlaceOrder command, IDocumentSession session)
+    {
+        var stream = await session.Events.FetchForWriting<OrderDocument>(command.Id);
+        var decided = Order.Place(stream.Aggregate?.ToOrder(), command.Placed);
+        stream.AppendMany(decided.Cast<object>());
+        return decided.Length == 0 ? null : new(command.Id, command.Placed.Total);
+    }
 }
 
 /// <summary>The template's workflow. Its start, the bank's response and the outcome are each stored before the next step.</summary>
@@ -28,13 +36,16 @@ public sealed class PaymentSaga : Wolverine.Saga
 {
     public string Id { get; set; } = "";
 
-    public static (PaymentSaga Saga, ChargeOrder Next) Start(PayOrder command) =>
-        (new() { Id = command.Id }, new(command.Id, command.Total));
-
-    public void Handle(OrderCharged charged, IDocumentSession session)
+    public static async Task<(PaymentSaga Saga, ChargeOrder? Next)> Start(PayOrder command, IDocumentSession session)
     {
-        IOrderEvent outcome = charged.IsPaid ? new OrderPaid() : new OrderDeclined();
-        session.Events.Append(Id, outcome);
+        var order = await session.Events.FetchLatest<OrderDocument>(command.Id);
+        return (new() { Id = command.Id }, order?.Status == "placed" ? new(command.Id, command.Total) : null);
+    }
+
+    public async Task Handle(OrderCharged charged, IDocumentSession session)
+    {
+        var stream = await session.Events.FetchForWriting<OrderDocument>(Id);
+        stream.AppendMany(Order.Settle(stream.Aggregate?.ToOrder(), charged.IsPaid).Cast<object>());
         MarkCompleted();
     }
 }

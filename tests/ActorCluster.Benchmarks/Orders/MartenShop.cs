@@ -84,6 +84,7 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
         options.DisableNpgsqlLogging = true;
         options.Events.StreamIdentity = StreamIdentity.AsString;
         options.Events.AppendMode = EventAppendMode.Quick;
+        options.Events.UseIdentityMapForAggregates = true;
         options.Projections.Add(new OrderDocuments { Options = { BatchSize = 1024, CacheLimitPerTenant = 10_000 } }, lifecycle);
         options.Projections.FastPollingTime = options.Projections.SlowPollingTime = TimeSpan.FromMilliseconds(10);
         options.Listeners.Add(listener);

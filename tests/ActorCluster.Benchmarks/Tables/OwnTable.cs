@@ -15,7 +15,7 @@ internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IOrderTable
     private readonly IAggregateStore<Order> _orders = host.Services.GetRequiredService<IAggregateStore<Order>>();
     private readonly IStreamsClient _streams = host.Services.GetRequiredService<IStreamsClient>();
 
-    /// <summary>Whether a stream begins without a load, as in the template and in Marten. Otherwise an update begins it.</summary>
+    /// <summary>Whether a stream begins without a load, as in Marten. Otherwise an update begins it.</summary>
     public bool Appends { get; init; }
 
     public IServiceProvider Services => host.Services;
