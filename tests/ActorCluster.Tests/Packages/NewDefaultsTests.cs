@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
@@ -69,9 +70,13 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
         await AddLineAsync();
         File.Delete(Path.Combine(BankFolder, "down"));
         await using var named = await BuildAndStartAsync();
-        await PlaceAsync("later");
 
-        string[] orders = ["earlier", .. InFlight, "later"];
+        // That template places an order with a plain append, which the new defaults refuse.
+        var refused = await Assert.ThrowsAsync<HttpRequestException>(() => PlaceAsync("later"));
+        Assert.Equal(HttpStatusCode.InternalServerError, refused.StatusCode);
+        Assert.Empty(await cluster.Streams.ReadAsync("orders", "later").ToListAsync());
+
+        string[] orders = ["earlier", .. InFlight];
         await WhenPaidAsync(orders);
         var service = await Eventually.GetAsync("the service works", async () =>
             (await ListServicesAsync(cluster)).SingleOrDefault(each => each is { Name: "orders", State: "working" }));
