@@ -9,6 +9,16 @@ namespace ActorCluster.Client;
 /// <content>Decisions on aggregates, whose events join the commit.</content>
 public sealed partial class AtomicCommit
 {
+    private static readonly AsyncLocal<AtomicCommit?> s_filled = new();
+
+    private HashSet<(string Topic, string Key, string RequestId)>? _requests;
+
+    /// <summary>Whether the calling flow belongs to a function of <see cref="FillInFunctionAsync"/> that still runs.</summary>
+    internal static bool IsInFunction => s_filled.Value is { _isClosed: false };
+
+    /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
+    internal Type? UpdatedWithoutRequestId { get; private set; }
+
     /// <summary>Null unless the commit belongs to a handler, or to a function that runs again after a conflict.</summary>
     internal CommitLoads? Loads { get; init; }
 
@@ -77,6 +87,13 @@ public sealed partial class AtomicCommit
         }
     }
 
+    /// <summary>As <see cref="FillAsync"/>, for the function of a <c>CommitAsync</c>.</summary>
+    internal async Task FillInFunctionAsync(Func<AtomicCommit, Task> fill)
+    {
+        s_filled.Value = this;
+        await FillAsync(fill).ConfigureAwait(false);
+    }
+
     private Task<T?> RunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>>? decide)
         where T : class
     {
@@ -95,7 +112,9 @@ public sealed partial class AtomicCommit
     {
         var earlier = EventsOfStream(topic, key, headers: null);
         var (stream, state) = await StateOfAsync<T>(loads, topic, key, earlier).ConfigureAwait(false);
-        if (decide is null || (requestId is not null && stream.Requests.Contains(requestId)))
+        var isRepeat = requestId is not null
+            && (stream.Requests.Contains(requestId) || _requests?.Contains((topic, key, requestId)) == true);
+        if (decide is null || isRepeat)
         {
             return state;
         }
@@ -118,6 +137,15 @@ public sealed partial class AtomicCommit
         var after = await loads.StateAfterAsync(topic, key, stream, [.. earlier, .. events]).ConfigureAwait(false);
         AddBatch(batch with { Events = events, IsChecked = true });
         DecidedStreams.Add(new(loads.Calls.Space, topic, key));
+        if (requestId is null)
+        {
+            UpdatedWithoutRequestId = typeof(T);
+        }
+        else
+        {
+            (_requests ??= []).Add((topic, key, requestId));
+        }
+
         return after;
     }
 

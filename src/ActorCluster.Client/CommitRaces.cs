@@ -46,16 +46,20 @@ internal sealed class CommitRaces(TimeProvider time) : IDisposable
         return true;
     }
 
-    /// <summary>The pause is random, so that the clients of several instances do not collide again.</summary>
+    /// <summary>
+    /// The pause is random, so that the clients of several instances do not collide again. It is part of the turn, so that this client's
+    /// running updates can end.
+    /// </summary>
     public async Task WaitAfterLossAsync(AtomicCommit commit, CancellationToken cancellation)
     {
         Dispose();
-        var pause = TimeSpan.FromMilliseconds(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * Losses * Losses)));
-        await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
         if (commit.DecidedStreams.Count > 0)
         {
             await EnterAsync(commit, cancellation).ConfigureAwait(false);
         }
+
+        var pause = TimeSpan.FromMilliseconds(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * Losses * Losses)));
+        await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
     }
 
     public void Dispose()

@@ -36,7 +36,11 @@ internal sealed class CommitSender(ClusterCalls calls)
         {
             var commit = new AtomicCommit { Loads = new(calls, cancellation), HeadersOfParts = () => EventHeaders.Of(calls).Collect() };
             var result = default(TResult)!;
-            await commit.FillAsync(async filled => result = await decide(filled).ConfigureAwait(false)).ConfigureAwait(false);
+            await commit.FillInFunctionAsync(async filled => result = await decide(filled).ConfigureAwait(false)).ConfigureAwait(false);
+            if (commit.UpdatedWithoutRequestId is { } aggregate)
+            {
+                AppendGuard.Of(calls).RefuseRepeatableUpdate(aggregate, calls.Space);
+            }
 
             // One load is consistent by itself.
             if (commit.Count == commit.LoadCount && commit.LoadCount <= 1)

@@ -10,9 +10,9 @@ namespace ActorCluster.Workflows;
 /// events and records its result, so a replay never decides again. They need a worker of <see cref="WorkflowServices.AddWorkflows"/>.
 /// </summary>
 /// <remarks>
-/// A step decides again if another writer came first, and waits while the disk or quota is full. After 100 attempts it is parked until an
+/// A step decides again if another writer came first, and waits for room or a permission. After 100 attempts it is parked until an
 /// operator retries it, or skips it and so makes it throw. A decision must neither use the context nor assign to the orchestrator's
-/// variables, because a replay does not run it.
+/// variables, because a replay does not run it. It runs after the call returns, so what it captures must not change before the step ends.
 /// </remarks>
 public static class DecisionExtensions
 {
@@ -45,7 +45,8 @@ public static class DecisionExtensions
 
         // Replays compare the name. A topic outlasts a renamed class.
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
-        return context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false)));
+        return StreamSteps.Of(context).RunInOrderAsync(topic, key, () =>
+            context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false))));
     }
 
     /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>
@@ -96,7 +97,7 @@ public static class DecisionExtensions
 
             // The message names the expected version. If it comes twice, the function has a condition that stays false.
             var hasLostRace = code == ErrorCodes.Conflict && message != lastConflict;
-            var needsTime = code is ErrorCodes.NoSpace or ErrorCodes.Unavailable;
+            var needsTime = code is ErrorCodes.NoSpace or ErrorCodes.Unavailable or ErrorCodes.PermissionDenied;
             if (!(hasLostRace || needsTime) || !await CommitPauses.WaitAsync(context, attempt, message, needsTime))
             {
                 throw new ActorClusterException(code, message);

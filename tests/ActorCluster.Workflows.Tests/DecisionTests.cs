@@ -73,7 +73,7 @@ public sealed class DecisionTests(WorkflowHost host)
         var id = await host.StartAsync(context => context.CommitAsync("take", async commit =>
         {
             var shelf = await (appends ? commit.UpdateAsync(_key, Take(1)) : commit.LoadAsync<Shelf>(_key));
-            await (shelf!.Left <= 5 ? FillAsync(10) : Task.CompletedTask);
+            await (shelf!.Left <= 5 ? Shelves.UpdateAsync(_key, "other", _ => [new Filled(10)]) : Task.CompletedTask);
             return shelf.Left;
         }));
 
@@ -113,14 +113,46 @@ public sealed class DecisionTests(WorkflowHost host)
     }
 
     [Fact]
-    public async Task Parallel_steps_on_one_stream_each_see_the_others()
+    public async Task Parallel_steps_on_one_stream_decide_once_each_and_in_their_order()
     {
         await FillAsync(3);
 
         var id = await host.StartAsync(context =>
             Task.WhenAll(Enumerable.Range(0, 3).Select(_ => context.UpdateAsync(_key, Take(1), shelf => shelf!.Left))));
 
-        Assert.Equal([0, 1, 2], (await EndAsync(id)).ReadOutputAs<int[]>()!.Order());
+        Assert.Equal("[2,1,0]", (await EndAsync(id)).SerializedOutput);
+        Assert.Equal(3, _decisions);
+    }
+
+    [Fact]
+    public async Task A_step_goes_on_behind_one_that_is_refused()
+    {
+        await FillAsync(3);
+
+        var id = await host.StartAsync(async context =>
+        {
+            var refused = context.UpdateAsync(_key, Take(4));
+            return (await context.UpdateAsync(_key, Take(1), shelf => shelf!.Left), refused.IsFaulted).ToString();
+        });
+
+        Assert.Equal("(2, True)", (await EndAsync(id)).ReadOutputAs<string>());
+    }
+
+    [Fact]
+    public async Task An_outage_in_the_function_is_no_refusal()
+    {
+        var id = await host.StartAsync(
+            context => context.CommitAsync("read", _ => Interlocked.Increment(ref _decisions) == 1
+                ? throw new ActorClusterException(ErrorCodes.Unavailable, "no leader")
+                : Task.FromResult(7)),
+            settles: false);
+        await Eventually.HoldsAsync("the instance has ended", async () =>
+        {
+            await host.Clock.AdvanceAsync(TimeSpan.FromMinutes(1));
+            return (await host.GetAsync(id)).IsCompleted;
+        });
+
+        Assert.Equal(7, (await EndAsync(id)).ReadOutputAs<int>());
     }
 
     [Theory]

@@ -16,6 +16,7 @@ public sealed class UncheckedCommitTests : Deployments
     [InlineData("commit")]
     [InlineData("last commit")]
     [InlineData("activity")]
+    [InlineData("child")]
     public async Task A_plain_publish_to_an_aggregate_is_refused_unless_the_instance_began_earlier(string way)
     {
         using (var earlier = await StartServiceAsync(ReleaseDefaults.V0_9))
@@ -61,6 +62,7 @@ public sealed class UncheckedCommitTests : Deployments
         {
             "commit" => context.CommitAsync(commit),
             "last commit" => context.CommitLastAsync(commit),
+            "child" => context.CallSubOrchestratorAsync("child", context.InstanceId),
             _ => context.CallActivityAsync("publish", new Filled(1)),
         });
     }
@@ -72,6 +74,7 @@ public sealed class UncheckedCommitTests : Deployments
         builder.Services.AddClusterApi(_ => Node.CreateClient());
         var worker = builder.Services.AddActorClusterService("shelves", defaults).AddAggregate<Shelf>().AddWorkflows(tasks => tasks
             .AddOrchestratorFunc<string>("flow", PublishAsync)
+            .AddOrchestratorFunc<string>("child", (context, key) => context.CommitAsync(new AtomicCommit().Publish(key, new Filled(1))))
             .AddOrchestratorFunc("fee", context => context.UpdateAsync<Shelf>("fees", _ => [new Filled(49)]))
             .AddActivityFunc<Filled, long>("publish", (context, filled) =>
                 host.Services.GetRequiredService<ITopicsClient>().PublishAsync(context.InstanceId, filled)));

@@ -30,6 +30,9 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
     /// <summary>The history has the result twice: with the commit, and as the step's outcome.</summary>
     private const int MaxResultLength = 64 << 10;
 
+    /// <summary>Half of a turn's default timeout. A load may take longer.</summary>
+    private static readonly TimeSpan MaxDecisionTime = TimeSpan.FromSeconds(30);
+
     /// <summary>Compares keys by reference, as <see cref="CommitChecks"/> does.</summary>
     private static readonly ConditionalWeakTable<string, Tuple<DecisionInput, DataConverter>> ByInput = [];
 
@@ -92,6 +95,9 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
 
     private static string InputOf(DecidedCommitBody decided) => Encoding.UTF8.GetString(Json.Of(new { decided }).Span);
 
+    private static bool IsOutage(Exception failure) =>
+        failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.TooManyRequests };
+
     /// <summary>A failed load is no refusal. The workflow would act on it, such as by refunding an order that it could not read.</summary>
     private static void RequireLoads(AtomicCommit commit, string instanceId)
     {
@@ -101,7 +107,7 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
         }
 
         var problem = $"a decision of workflow instance '{instanceId}' cannot load its stream, and will run again: {failure.Message}";
-        if (failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.TooManyRequests })
+        if (IsOutage(failure))
         {
             throw new RpcException(new(StatusCode.Unavailable, problem, failure));
         }
@@ -118,9 +124,16 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
         var headers = CommitChecks.HeadersOf(step);
         var commit = new AtomicCommit { Loads = new(calls, cancellation), HeadersOfParts = () => headers };
         object? result = null;
+        var filling = commit.FillInFunctionAsync(async filled => result = await decision.Decide(filled).ConfigureAwait(false));
+        await RequireEndAsync(filling, commit.Loads, step.Name, instanceId).ConfigureAwait(false);
         try
         {
-            await commit.FillAsync(async filled => result = await decision.Decide(filled).ConfigureAwait(false)).ConfigureAwait(false);
+            await filling.ConfigureAwait(false);
+        }
+        catch (ActorClusterException outage) when (IsOutage(outage))
+        {
+            var message = $"a decision of workflow instance '{instanceId}' will run again: {outage.Message}";
+            throw new RpcException(new(StatusCode.Unavailable, message, outage));
         }
         catch (Exception refusal) when (refusal is not OutOfMemoryException)
         {
@@ -131,6 +144,23 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
         RequireLoads(commit, instanceId);
         var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, calls, cancellation).ConfigureAwait(false);
         return problem is null ? Write(commit, result, values) : new(CommitChecks.InputThatFails(problem), Streams: []);
+    }
+
+    /// <summary>A function that awaits its workflow's context never ends, because the turn waits for the function.</summary>
+    private async Task RequireEndAsync(Task filling, CommitLoads loads, string step, string instanceId)
+    {
+        do
+        {
+            await filling.WaitAsync(MaxDecisionTime, calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!filling.IsCompleted && loads.IsRunning);
+
+        if (!filling.IsCompleted)
+        {
+            throw new InvalidOperationException(
+                $"step '{step}' of workflow instance '{instanceId}' has not decided within {MaxDecisionTime.TotalSeconds} s. "
+                + "Its function must not await the workflow's context; slow work belongs in an activity");
+        }
     }
 
     private Outcome Write(AtomicCommit commit, object? result, DataConverter values)

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Publishing;
@@ -65,11 +66,18 @@ internal sealed class AppendGuard
         }
     }
 
-    /// <summary>Call it for a handler's update that is outside its commit, and has no request ID.</summary>
-    /// <exception cref="InvalidOperationException">The guard applies.</exception>
-    public void RefuseUpdateInHandler(Type aggregate)
+    /// <summary>Call it for an update without a request ID. A commit's function is checked with any defaults.</summary>
+    /// <exception cref="InvalidOperationException">The caller has a commit of its own, and may run again.</exception>
+    public void RefuseRepeatableUpdate(Type aggregate, string? space)
     {
-        if (Applies)
+        if (AtomicCommit.IsInFunction)
+        {
+            throw new InvalidOperationException(
+                $"a commit's function can run again, and this update of {aggregate.Name} would then be applied again. Let it join the "
+                + $"commit with commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId");
+        }
+
+        if (Applies && HandlerLoads.In(space) is not null)
         {
             throw new InvalidOperationException(
                 $"a handler can run twice, and this update of {aggregate.Name} would then be applied twice. Let it join the handler's "

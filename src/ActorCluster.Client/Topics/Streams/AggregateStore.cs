@@ -60,9 +60,9 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(decide);
-        if (requestId is null && HandlerLoads.In(calls.Space) is not null)
+        if (requestId is null)
         {
-            AppendGuard.Of(calls).RefuseUpdateInHandler(typeof(T));
+            AppendGuard.Of(calls).RefuseRepeatableUpdate(typeof(T), calls.Space);
         }
 
         return await new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation).RunAsync().ConfigureAwait(false);

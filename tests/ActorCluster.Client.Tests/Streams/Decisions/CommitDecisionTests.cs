@@ -42,7 +42,7 @@ public sealed class CommitDecisionTests : ProductHost
         {
             var loaded = await commit.LoadAsync<Product>("loaded");
             var updated = await commit.UpdateAsync("updated", Product.Add(1));
-            await (++runs == 1 ? Products.UpdateAsync(changed, Product.Add(10)) : Task.CompletedTask);
+            await (++runs == 1 ? Products.UpdateAsync(changed, "other", Product.Add(10)) : Task.CompletedTask);
             return (loaded?.Left ?? 0) + updated!.Left;
         });
 
@@ -71,6 +71,58 @@ public sealed class CommitDecisionTests : ProductHost
         }
 
         Assert.Equal(new(3), (await Products.UpdateAsync("cup", "request-1", Product.Add(3))).State);
+    }
+
+    [Fact]
+    public async Task A_request_that_one_commit_repeats_is_decided_once() =>
+        Assert.Equal(new(1), await Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", "request-1", Product.Add(1));
+            return await commit.UpdateAsync("cup", "request-1", Product.Add(10));
+        }));
+
+    [Theory]
+    [InlineData("store")]
+    [InlineData("commit")]
+    public async Task An_update_beside_the_function_s_commit_is_refused(string way)
+    {
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", Product.Add(1));
+            await (way == "store"
+                ? Products.UpdateAsync("cup", Product.Add(10))
+                : (Task)Cluster.CommitAsync(inner => inner.UpdateAsync("cup", Product.Add(10))));
+        }));
+
+        Assert.Contains("commit.UpdateAsync<Product>", refused.Message);
+        Assert.Null(await LeftAsync("cup"));
+    }
+
+    [Fact]
+    public async Task A_commit_that_has_lost_goes_before_later_updates()
+    {
+        var updates = new List<Task>();
+
+        await Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", Product.Add(100));
+
+            // Each run is slower than an update. From the second on, that update must wait.
+            updates.Add(Products.UpdateAsync("cup", $"quick-{updates.Count}", Product.Add(1)));
+            await (updates.Count == 1 ? updates[0] : Task.WhenAny(updates[^1], TenWritesAsync()));
+        });
+        await Task.WhenAll(updates);
+
+        Assert.InRange(updates.Count, 2, 10);
+        Assert.Equal(100 + updates.Count, await LeftAsync("cup"));
+
+        async Task TenWritesAsync()
+        {
+            for (var times = 0; times < 10; times++)
+            {
+                await Cluster.Keys.PutAsync("elsewhere", "");
+            }
+        }
     }
 
     [Fact]

@@ -52,6 +52,7 @@ public sealed class UncheckedAppendTests : ProductHost
     [Theory]
     [InlineData("publish", 1)]
     [InlineData("update", 1)]
+    [InlineData("function", 1)]
     [InlineData("request", 0)]
     public async Task A_handler_needs_its_commit_or_a_request_ID(string way, int deadLetters)
     {
@@ -59,6 +60,7 @@ public sealed class UncheckedAppendTests : ProductHost
         {
             "publish" => Task.FromResult(wish.Commit.Publish("cup", new Stocked(1))),
             "update" => Products.UpdateAsync("cup", Product.Add(1)),
+            "function" => Cluster.CommitAsync(commit => commit.UpdateAsync("cup", Product.Add(1))),
             _ => Products.UpdateAsync("cup", wish.Key, Product.Add(1)),
         };
 

@@ -34,6 +34,7 @@ internal sealed class StreamCommand<T>(
 
     public async Task<LoadedStream<T?>> RunAsync()
     {
+        await LetCommitsPassAsync().ConfigureAwait(false);
         var hold = TimeSpan.Zero;
         for (var number = 1; ; number++)
         {
@@ -59,6 +60,17 @@ internal sealed class StreamCommand<T>(
                 var cause = result.Cause?.Message ?? $"key '{key}' of topic '{topic}' has changed";
                 throw new ActorClusterException(ErrorCodes.Conflict, $"other writers came first {MaxDecisions} times: {cause}");
             }
+        }
+    }
+
+    /// <summary>A commit that has lost a race would otherwise lose to each quicker update.</summary>
+    private async ValueTask LetCommitsPassAsync()
+    {
+        var queues = calls.State.Get<StreamQueues>();
+        StreamName[] stream = [new(calls.Space, topic, key)];
+        if (queues.IsBusy(stream))
+        {
+            (await queues.EnterAsync(stream, calls.Clock, cancellation).ConfigureAwait(false)).Dispose();
         }
     }
 

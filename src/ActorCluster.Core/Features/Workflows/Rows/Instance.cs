@@ -188,8 +188,20 @@ internal sealed class Instance(string id, string name)
     /// <summary>The rule for a version that this instance's start or one of its actions has named.</summary>
     public VersionRule RuleOf(string version) => this.EnforcesVersions && version != "" ? VersionRule.Named : VersionRule.Lenient;
 
-    /// <summary>The worker that runs an execution's first turn decides its defaults. A row of format 7 has no place for them.</summary>
-    public int DefaultsOn(Worker worker) => History.Events == 0 && !IsFromFormat7 ? worker.Defaults : Defaults;
+    /// <summary>
+    /// The worker that runs an execution's first turn decides its defaults. A child's are no later than its parent's, so that work in
+    /// flight ends as it began. A row of format 7 has no place for them.
+    /// </summary>
+    public int DefaultsOn(Worker worker, Func<string, Instance?> find)
+    {
+        if (History.Events != 0 || IsFromFormat7)
+        {
+            return Defaults;
+        }
+
+        var parent = worker.Defaults == 0 || Parent is null ? null : find(Parent.Id);
+        return Math.Min(worker.Defaults, parent?.Defaults ?? worker.Defaults);
+    }
 
     public ReadOnlyMemory<byte> Encode()
     {

@@ -37,7 +37,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         List<WorkflowEvent> read = [StartOf(lease), .. messages.ConvertAll(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         instance.TakesCurrentVersion = false;
-        instance.Defaults = instance.DefaultsOn(worker);
+        instance.Defaults = instance.DefaultsOn(worker, workflows.Instances.Find);
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
         {
             instance.History.Append(store, read);
