@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Commands;
@@ -9,12 +10,7 @@ namespace ActorCluster.Client;
 /// <content>Decisions on aggregates, whose events join the commit.</content>
 public sealed partial class AtomicCommit
 {
-    private static readonly AsyncLocal<AtomicCommit?> s_filled = new();
-
     private HashSet<(string Topic, string Key, string RequestId)>? _requests;
-
-    /// <summary>Whether the calling flow belongs to a function of <see cref="FillInFunctionAsync"/> that still runs.</summary>
-    internal static bool IsInFunction => s_filled.Value is { _isClosed: false };
 
     /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
     internal Type? UpdatedWithoutRequestId { get; private set; }
@@ -90,7 +86,7 @@ public sealed partial class AtomicCommit
     /// <summary>As <see cref="FillAsync"/>, for the function of a <c>CommitAsync</c>.</summary>
     internal async Task FillInFunctionAsync(Func<AtomicCommit, Task> fill)
     {
-        s_filled.Value = this;
+        AppendGuard.BeginFunction(isRunning: () => !_isClosed);
         await FillAsync(fill).ConfigureAwait(false);
     }
 

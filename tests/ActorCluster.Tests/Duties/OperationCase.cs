@@ -165,6 +165,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ChangeLimit(WorkKind.Activity, "name", LimitChange.Pause, LimitSettings.None))),
         new(Nothing, Of(new TerminateWorkflow("none", null))),
         new(Nothing, Of(new CancelWorkflow("none", null))),
+        new(Nothing, Of(new CancelWorkflow("none", null) { IsInCommit = true })),
         new(Nothing, Of(new SuspendWorkflow("none", "why"))),
         new(Data, Of(new SuspendWorkflow("none", Large))),
         new(Nothing, Of(new ResumeWorkflow("none", null))),

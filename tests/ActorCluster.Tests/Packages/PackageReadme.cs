@@ -53,11 +53,12 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         return (await BackgroundProgram.StartAsync("The cluster serves", folder, tool, "up", "--config", "free.conf"), folder, at[0]);
     }
 
-    /// <summary>Runs the test of a solution that was made from the template, and takes an order to "paid".</summary>
+    /// <summary>Runs the tests of a solution that was made from the template, and takes an order to "paid".</summary>
     public static async Task RunServiceAsync(string folder, params string[] buildOptions)
     {
         await PackedClone.CompileAsync(folder, ["test", "--logger", "trx;LogFileName=result.trx", .. buildOptions]);
-        Assert.Contains(" passed=\"1\"", await File.ReadAllTextAsync(Path.Combine(folder, "Tests/TestResults/result.trx")));
+        var results = await File.ReadAllTextAsync(Path.Combine(folder, "Tests/TestResults/result.trx"));
+        Assert.Matches(""" total="([1-9]\d*)" executed="\1" passed="\1" """, results);
 
         var url = $"http://{FreeAddresses(1)[0]}";
         await using var service = await BackgroundProgram.StartAsync(

@@ -13,6 +13,7 @@ internal sealed class AppendGuard
     private const string WayOut = "To do it anyway, publish an EventBatch that has IsUnchecked = true";
 
     private static readonly AsyncLocal<bool> s_isEarlierWork = new();
+    private static readonly AsyncLocal<Func<bool>?> s_isInFunction = new();
 
     /// <summary>The registered aggregates by their topics; null while the guard is off.</summary>
     private Dictionary<string, Type>? _aggregates;
@@ -25,6 +26,9 @@ internal sealed class AppendGuard
 
     /// <summary>Exempts the calling flow. It belongs to a workflow that began with earlier defaults.</summary>
     public static void BeginEarlierWork() => s_isEarlierWork.Value = true;
+
+    /// <summary>Marks the calling flow as that of a commit's function. A task that outlives the function is free again.</summary>
+    public static void BeginFunction(Func<bool> isRunning) => s_isInFunction.Value = isRunning;
 
     public void TurnOn(IEnumerable<(string Topic, Type Aggregate)> registered) =>
         _aggregates = registered.DistinctBy(each => each.Topic).ToDictionary(each => each.Topic, each => each.Aggregate);
@@ -70,7 +74,7 @@ internal sealed class AppendGuard
     /// <exception cref="InvalidOperationException">The caller has a commit of its own, and may run again.</exception>
     public void RefuseRepeatableUpdate(Type aggregate, string? space)
     {
-        if (AtomicCommit.IsInFunction)
+        if (s_isInFunction.Value?.Invoke() == true)
         {
             throw new InvalidOperationException(
                 $"a commit's function can run again, and this update of {aggregate.Name} would then be applied again. Let it join the "

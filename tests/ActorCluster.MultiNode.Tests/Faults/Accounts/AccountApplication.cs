@@ -88,32 +88,20 @@ internal sealed class Bookkeeper(IAggregateStore<Account> accounts, IActorCluste
 
 internal sealed record PayoutOrder(string Command, string Account, int Amount);
 
-/// <summary>A payment ends with its commit, as in the template. A refund takes another turn.</summary>
+/// <summary>A payment ends with an unchecked commit, and a refund is a decision. So the faults meet both kinds of step.</summary>
 internal sealed class Payout : TaskOrchestrator<PayoutOrder, bool>
 {
     public override async Task<bool> RunAsync(TaskOrchestrationContext context, PayoutOrder order)
     {
-        var isPaid = await context.CallActivityAsync<bool>(nameof(AskBank), order);
-        IAccountEvent outcome = isPaid ? new PaidOut(order.Command, 0) : new Refunded(order.Command, order.Amount);
-        var commit = new AtomicCommit().Publish(order.Account, outcome);
-        await (isPaid ? context.CommitLastAsync(commit) : RefundAsync(context, commit));
-        return isPaid;
-    }
-
-    private static async Task RefundAsync(TaskOrchestrationContext context, AtomicCommit commit)
-    {
-        while (true)
+        if (!await context.CallActivityAsync<bool>(nameof(AskBank), order))
         {
-            try
-            {
-                await context.CommitAsync(commit);
-                return;
-            }
-            catch (ActorClusterException full) when (full.Code == ErrorCodes.NoSpace)
-            {
-                await context.CreateTimer(TimeSpan.FromSeconds(2), CancellationToken.None);
-            }
+            await context.UpdateAsync<Account>(order.Account, _ => [new Refunded(order.Command, order.Amount)]);
+            return false;
         }
+
+        var paid = new EventBatch(Account.Topic, [NewEvent.For(order.Account, new PaidOut(order.Command, 0))]) { IsUnchecked = true };
+        await context.CommitLastAsync(new AtomicCommit().Publish(paid));
+        return true;
     }
 }
 
