@@ -11,7 +11,7 @@ public class StartPayment : ITopicHandler<OrderPlaced>
         var order = await placed.Commit.LoadAsync<Order>(placed.Key);
         if (order?.Status == "placed")
         {
-            placed.Commit.StartWorkflow(nameof(Payment), new Bill(placed.Key, order.Total), id: Payment.IdFor(placed.Key));
+            placed.Commit.Workflow<Payment>().Start(new Bill(placed.Key, order.Total), id: Payment.IdFor(placed.Key));
         }
     }
 }
@@ -31,7 +31,7 @@ public class Payment : TaskOrchestrator<Bill, bool>
     public override Task<bool> RunAsync(TaskOrchestrationContext context, Bill bill) => context.WithCompensationAsync(async undo =>
     {
         undo.Add($"cancel order {bill.OrderId}", () => EndAsync(context, bill, Order.Cancel));
-        var isCharged = await context.CallActivityAsync<bool>(nameof(Charge), bill, UntilAnswered);
+        var isCharged = await context.Activity<Charge>().CallAsync(bill, UntilAnswered);
         return await EndAsync(context, bill, order => Order.Settle(order, isCharged));
     });
 
@@ -41,7 +41,7 @@ public class Payment : TaskOrchestrator<Bill, bool>
         var status = await context.UpdateAsync(bill.OrderId, decide, order => order?.Status);
         if (status == "canceled")
         {
-            await context.CallActivityAsync(nameof(Refund), bill, UntilAnswered);
+            await context.Activity<Refund>().CallAsync(bill, UntilAnswered);
         }
 
         return status == "paid";

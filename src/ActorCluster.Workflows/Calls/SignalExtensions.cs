@@ -1,0 +1,53 @@
+using ActorCluster.Client;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>Each way to send or await an external event, with a <see cref="WorkflowSignal{T}"/> in place of its name.</summary>
+public static class SignalExtensions
+{
+    /// <summary>Waits for the signal, and returns its value. One that has arrived earlier counts.</summary>
+    public static Task<T> WaitForExternalEvent<T>(
+        this TaskOrchestrationContext context, WorkflowSignal<T> signal, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return context.WaitForExternalEvent<T>(NameOf(signal), cancellation);
+    }
+
+    /// <summary>Waits for the signal for a limited time, and returns its value.</summary>
+    /// <exception cref="OperationCanceledException">The time is over.</exception>
+    public static Task<T> WaitForExternalEvent<T>(this TaskOrchestrationContext context, WorkflowSignal<T> signal, TimeSpan timeout)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return context.WaitForExternalEvent<T>(NameOf(signal), timeout);
+    }
+
+    /// <summary>Sends the signal to another instance. It is dropped if that instance is missing or has ended.</summary>
+    public static void SendEvent<T>(this TaskOrchestrationContext context, string instanceId, WorkflowSignal<T> signal, T value)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        context.SendEvent(instanceId, NameOf(signal), value!);
+    }
+
+    /// <summary>Sends the signal to an instance that exists and has not ended.</summary>
+    public static Task RaiseEventAsync<T>(
+        this DurableTaskClient client, string instanceId, WorkflowSignal<T> signal, T value, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.RaiseEventAsync(instanceId, NameOf(signal), value, cancellation);
+    }
+
+    /// <summary>As <see cref="AtomicCommit.RaiseEvent"/>. Returns the commit.</summary>
+    public static AtomicCommit RaiseEvent<T>(this AtomicCommit commit, string instanceId, WorkflowSignal<T> signal, T value)
+    {
+        ArgumentNullException.ThrowIfNull(commit);
+        return commit.RaiseEvent(instanceId, NameOf(signal), value);
+    }
+
+    private static string NameOf<T>(WorkflowSignal<T> signal)
+    {
+        ArgumentNullException.ThrowIfNull(signal);
+        return signal.Name;
+    }
+}

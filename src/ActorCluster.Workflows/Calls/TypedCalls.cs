@@ -1,0 +1,92 @@
+using ActorCluster.Client;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>
+/// Calls activities and workflows by their class, so that a wrong input or result does not compile:
+/// <c>await context.Activity&lt;Charge&gt;().CallAsync(bill)</c>. They leave the same history as the SDK's calls by name.
+/// </summary>
+public static class TypedCalls
+{
+    /// <summary>Names an activity that is registered with <c>AddActivity&lt;TActivity&gt;()</c>.</summary>
+    public static ITaskHandle<TaskOrchestrationContext, TActivity> Activity<TActivity>(this TaskOrchestrationContext context)
+        where TActivity : ITaskActivity => Handle<TaskOrchestrationContext, TActivity>(context);
+
+    /// <summary>Names a child workflow that is registered with <c>AddOrchestrator&lt;TWorkflow&gt;()</c>.</summary>
+    public static ITaskHandle<TaskOrchestrationContext, TWorkflow> Workflow<TWorkflow>(this TaskOrchestrationContext context)
+        where TWorkflow : ITaskOrchestrator => Handle<TaskOrchestrationContext, TWorkflow>(context);
+
+    /// <summary>Names a workflow that the client starts.</summary>
+    public static ITaskHandle<DurableTaskClient, TWorkflow> Workflow<TWorkflow>(this DurableTaskClient client)
+        where TWorkflow : ITaskOrchestrator => Handle<DurableTaskClient, TWorkflow>(client);
+
+    /// <summary>Names a workflow that the commit starts.</summary>
+    public static ITaskHandle<AtomicCommit, TWorkflow> Workflow<TWorkflow>(this AtomicCommit commit)
+        where TWorkflow : ITaskOrchestrator => Handle<AtomicCommit, TWorkflow>(commit);
+
+    /// <summary>Runs the activity, and returns its result.</summary>
+    /// <exception cref="TaskFailedException">Its last attempt has failed.</exception>
+    public static Task<TOutput> CallAsync<TInput, TOutput>(
+        this ITaskHandle<TaskOrchestrationContext, TaskActivity<TInput, TOutput>> activity, TInput input, TaskOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(activity);
+        return activity.Caller.CallActivityAsync<TOutput>(activity.Name, input, WithVersion(options, activity.Version));
+    }
+
+    /// <summary>Runs the workflow as a child, and returns its result. <see cref="SubOrchestrationOptions"/> can give it an ID.</summary>
+    /// <exception cref="TaskFailedException">The child has failed, or was terminated.</exception>
+    public static Task<TOutput> CallAsync<TInput, TOutput>(
+        this ITaskHandle<TaskOrchestrationContext, TaskOrchestrator<TInput, TOutput>> child, TInput input, TaskOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(child);
+        return child.Caller.CallSubOrchestratorAsync<TOutput>(child.Name, input, WithVersion(options, child.Version));
+    }
+
+    /// <summary>Starts an instance, and returns its ID.</summary>
+    /// <param name="workflow">The workflow.</param>
+    /// <param name="input">The instance's input.</param>
+    /// <param name="options">The instance's ID, tags and time of start.</param>
+    /// <param name="cancellation">Ends the wait for the response.</param>
+    public static Task<string> StartAsync<TInput, TOutput>(
+        this ITaskHandle<DurableTaskClient, TaskOrchestrator<TInput, TOutput>> workflow, TInput input,
+        StartOrchestrationOptions? options = null, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(workflow);
+        return workflow.Caller.ScheduleNewOrchestrationInstanceAsync(
+            workflow.Name, input, WithVersion(options, workflow.Version), cancellation);
+    }
+
+    /// <summary>As <see cref="WorkflowClientExtensions.StartOrSignalAsync"/>. Returns whether the call has started the instance.</summary>
+    public static Task<bool> StartOrSignalAsync<TInput, TOutput, TValue>(
+        this ITaskHandle<DurableTaskClient, TaskOrchestrator<TInput, TOutput>> workflow, TInput input, string instanceId,
+        WorkflowSignal<TValue> signal, TValue value, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(workflow);
+        ArgumentNullException.ThrowIfNull(signal);
+        var options = WithVersion(default(StartOrchestrationOptions), workflow.Version);
+        return workflow.Caller.StartOrSignalAsync(workflow.Name, instanceId, signal.Name, value, input, options, cancellation);
+    }
+
+    /// <summary>As <see cref="AtomicCommit.StartWorkflow(string, object?, string?, string?)"/>. Returns the commit.</summary>
+    public static AtomicCommit Start<TInput, TOutput>(
+        this ITaskHandle<AtomicCommit, TaskOrchestrator<TInput, TOutput>> workflow, TInput input, string? id = null)
+    {
+        ArgumentNullException.ThrowIfNull(workflow);
+        return workflow.Caller.StartWorkflow(workflow.Name.Name, input, id, workflow.Version);
+    }
+
+    /// <summary>A class that declares a version is called in that version, unless the options name another.</summary>
+    internal static TaskOptions? WithVersion(TaskOptions? options, string? version) =>
+        version is null || options?.Version is not null ? options : (options ?? new()) with { Version = version };
+
+    private static StartOrchestrationOptions? WithVersion(StartOrchestrationOptions? options, string? version) =>
+        version is null || options?.Version is not null ? options : (options ?? new()) with { Version = version };
+
+    private static TaskHandle<TCaller, TTask> Handle<TCaller, TTask>(TCaller caller)
+    {
+        ArgumentNullException.ThrowIfNull(caller);
+        return new(caller);
+    }
+}
