@@ -220,6 +220,8 @@ public static class DbContextServices
         services.TryAddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
+        services.AddSingleton(host =>
+            new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitForAllAsync(stop)));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each, InstanceOf(host)))])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);

@@ -172,6 +172,16 @@ public sealed class DbProjections<TContext>
     };
 
     /// <summary>Any part of a projection has its spaces, and rebuilds all of it.</summary>
+    /// <summary>Waits for each projection that serves the caller's space.</summary>
+    internal async Task WaitForAllAsync(CancellationToken cancellation)
+    {
+        var served = _projections.All.Where(each => new SpaceRule(_cluster, each.Spaces).ServesCaller);
+        foreach (var name in served.Select(each => each.WholeName).Distinct())
+        {
+            await WaitAsync(name, cancellation).ConfigureAwait(false);
+        }
+    }
+
     private ProjectionDefinition Find(string name) => PartsOf(name)[0];
 
     private List<ProjectionDefinition> PartsOf(string name) => _projections.PartsOf(name) is [_, ..] parts

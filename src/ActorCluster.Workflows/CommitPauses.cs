@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
@@ -10,6 +11,9 @@ internal static class CommitPauses
     private const int MaxAttempts = 100;
 
     private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
+
+    /// <summary>Whether a refusal ends when an operator has fixed its cause.</summary>
+    public static bool NeedsTime(string code) => code is ErrorCodes.NoSpace or ErrorCodes.Unavailable or ErrorCodes.PermissionDenied;
 
     /// <summary>Waits for the next attempt. After each hundredth, the step is parked until an operator retries or skips it.</summary>
     /// <param name="context">The orchestrator's context.</param>

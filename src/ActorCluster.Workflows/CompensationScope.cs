@@ -23,7 +23,7 @@ public sealed class CompensationScope
     private bool _isInterrupted;
     private bool _isCompensating;
 
-    internal CompensationScope(TaskOrchestrationContext context, int maxAttempts)
+    internal CompensationScope(TaskOrchestrationContext context, int maxAttempts, string? path = null)
     {
         var state = OrchestratorState.Of(context);
         var part = ScopePart.Current;
@@ -33,7 +33,7 @@ public sealed class CompensationScope
         _outer = part is { IsCompensation: false } ? part.Scope : null;
         IsWithinCompensation = part is { IsUndoing: true };
         CleansUp = _canceled.IsCompleted || IsWithinCompensation || _outer is { CleansUp: true };
-        Path = _outer is null ? $"{state.NextScope()}" : $"{_outer.Path}/{state.NextScope()}";
+        Path = path ?? (_outer is null ? $"{state.NextScope()}" : $"{_outer.Path}/{state.NextScope()}");
     }
 
     /// <summary>The same in each replay. It begins with the path of the outer scope.</summary>

@@ -97,7 +97,7 @@ public static class DecisionExtensions
 
             // The message names the expected version. If it comes twice, the function has a condition that stays false.
             var hasLostRace = code == ErrorCodes.Conflict && message != lastConflict;
-            var needsTime = code is ErrorCodes.NoSpace or ErrorCodes.Unavailable or ErrorCodes.PermissionDenied;
+            var needsTime = CommitPauses.NeedsTime(code);
             if (!(hasLostRace || needsTime) || !await CommitPauses.WaitAsync(context, attempt, message, needsTime))
             {
                 throw new ActorClusterException(code, message);

@@ -1,6 +1,9 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows;
 
@@ -17,8 +20,12 @@ internal sealed class OrchestratorState
 
     private int _scopes;
 
-    private OrchestratorState(TaskOrchestrationContext context) =>
-        Canceled = CanceledRun.Current?.Canceled ?? context.WaitForExternalEvent<object?>(CancelEvent);
+    /// <summary>Each scope waits for the cancel. That must not hide code that waits for nothing else.</summary>
+    private OrchestratorState(TaskOrchestrationContext context)
+    {
+        var unwatched = (context as WatchedContext)?.Inner ?? context;
+        Canceled = CanceledRun.Current?.Canceled ?? unwatched.WaitForExternalEvent<object?>(CancelEvent);
+    }
 
     /// <summary>An event wakes only one of its waits, so all share this one.</summary>
     public Task Canceled { get; }
@@ -38,11 +45,14 @@ internal sealed class OrchestratorState
     }
 
     /// <summary>Calls an activity that the cluster parks. Returns true if an operator retries it, and false for a skip.</summary>
-    public static async Task<bool> AskToRetryAsync(TaskOrchestrationContext context, string reason)
+    public static async Task<bool> AskToRetryAsync(TaskOrchestrationContext context, string reason, TaskOptions? options = null)
     {
+        context.CreateReplaySafeLogger(FailureLog.Category)
+            .LogError("Workflow instance {InstanceId} waits for an operator, because {Reason}", context.InstanceId, reason);
+
         // A dictionary's keys are not renamed by the application's naming policy.
         var input = new Dictionary<string, string> { ["reason"] = reason };
-        return await context.CallActivityAsync<string>(StuckActivity, input) != "skip";
+        return await context.CallActivityAsync<string>(StuckActivity, input, options) != "skip";
     }
 
     public int NextScope() => ++_scopes;

@@ -1,9 +1,9 @@
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Thrown once by each wait that is open when an orchestrator's instance is canceled. The code then runs as written, so a <c>catch</c>
-/// or <c>finally</c> can clean up, and code that swallows the exception goes on. Inside a canceled
-/// <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>, each further step throws it again.
+/// Thrown once by each wait that is open when an orchestrator's instance is canceled. A <c>catch</c> or <c>finally</c> can then clean
+/// up with <see cref="WorkflowExtensions.CleanUpAsync"/>. With the defaults of 0.10 any other step is parked; without them it runs. Inside
+/// a canceled <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>, each further step throws it again.
 /// </summary>
 /// <remarks>
 /// It is no <see cref="Microsoft.DurableTask.TaskFailedException"/> and no <see cref="OperationCanceledException"/>, so code that

@@ -27,6 +27,20 @@ public static class WorkflowClientExtensions
         return reply.Read<int>("changed") > 0;
     }
 
+    /// <summary>Ends the warning and the alert about a failed instance. The instance stays as it is.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="instanceId">The instance, which must exist.</param>
+    /// <param name="reason">For the audit trail.</param>
+    /// <param name="cancellation">Ends the wait for the response.</param>
+    /// <returns>False if the instance has no failure that needs an operator.</returns>
+    public static async Task<bool> DismissFailureAsync(
+        this DurableTaskClient client, string instanceId, string? reason = null, CancellationToken cancellation = default)
+    {
+        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(instanceId)}/dismiss?reason={Uri.EscapeDataString(reason ?? "")}");
+        var reply = await Own(client).Calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
+        return reply.Read<int>("changed") > 0;
+    }
+
     /// <summary>Raises an event, and in the same log entry first starts the instance if it is missing or has ended.</summary>
     /// <remarks>
     /// An instance that ends without reading the event drops it. The client's converter must write JSON. The values pass no gRPC

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 
@@ -15,10 +16,17 @@ public static class WorkflowExtensions
 
     private const string BreakerTag = "actorcluster.breaker";
 
+    /// <summary>Marked cleanup counts as a compensation of this scope, which has no steps. It takes no other scope's number.</summary>
+    private const string CleanupScope = "actorcluster.cleanup";
+
     /// <summary>
     /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
     /// exactly once, and needs no message IDs. To change an aggregate, use <see cref="DecisionExtensions.UpdateAsync{T}"/>.
     /// </summary>
+    /// <remarks>
+    /// With the defaults of 0.10, it outlasts a missing permission and a full disk or quota: it commits again after pauses that double from
+    /// a second to five minutes. After 100 attempts it is parked until an operator retries it, or skips it and so makes it throw.
+    /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
     /// <exception cref="ActorClusterException">
@@ -26,7 +34,7 @@ public static class WorkflowExtensions
     /// a loaded aggregate rejects an appended event.
     /// </exception>
     public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit) =>
-        CallCommitAsync(context, CommitActivity, commit);
+        CommitUntilAcceptedAsync(context, CommitActivity, commit, isLast: false);
 
     /// <summary>
     /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, with a name that each replay compares. An instance then waits
@@ -39,7 +47,7 @@ public static class WorkflowExtensions
     public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, string name, AtomicCommit commit)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return CallCommitAsync(context, $"{CommitActivity}:{name}", commit);
+        return CommitUntilAcceptedAsync(context, $"{CommitActivity}:{name}", commit, isLast: false);
     }
 
     /// <summary>
@@ -50,8 +58,7 @@ public static class WorkflowExtensions
     /// The code after this call runs ahead of the commit, so it should only return. If the commit is refused, that run has no effect
     /// beyond its log messages, and this call throws in the next turn. Both methods leave the same steps in a history.
     /// <para>
-    /// Unlike <c>CommitAsync</c>, it outlasts a full disk or quota: it commits again after pauses that double from a second to five
-    /// minutes. After 100 attempts it is parked until an operator retries it, or skips it and so makes it throw.
+    /// It outlasts a full disk or quota also without the defaults of 0.10.
     /// </para>
     /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
@@ -65,27 +72,31 @@ public static class WorkflowExtensions
         var activity = string.IsNullOrEmpty(name) ? CommitActivity : $"{CommitActivity}:{name}";
         if (!LastCommit.TrySend(context, activity, new(commit)))
         {
-            await CommitWhenSpaceIsFreeAsync(context, activity, commit);
+            await CommitUntilAcceptedAsync(context, activity, commit, isLast: true);
         }
     }
 
-    private static async Task CommitWhenSpaceIsFreeAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
+    /// <summary>An instance keeps the defaults that it began with, so a refusal that its history has replays as it did.</summary>
+    private static async Task<CommitResult> CommitUntilAcceptedAsync(
+        TaskOrchestrationContext context, string activity, AtomicCommit commit, bool isLast)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await CallCommitAsync(context, activity, commit);
-                return;
+                return await CallCommitAsync(context, activity, commit);
             }
-            catch (ActorClusterException full) when (full.Code == ErrorCodes.NoSpace)
+            catch (ActorClusterException refusal) when (IsRetried(refusal.Code))
             {
-                if (!await CommitPauses.WaitAsync(context, attempt, full.Message, needsTime: true))
+                if (!await CommitPauses.WaitAsync(context, attempt, refusal.Message, needsTime: true))
                 {
                     throw;
                 }
             }
         }
+
+        bool IsRetried(string code) =>
+            RunningTurns.HasNewDefaults(context) ? CommitPauses.NeedsTime(code) : isLast && code == ErrorCodes.NoSpace;
     }
 
     private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
@@ -142,14 +153,34 @@ public static class WorkflowExtensions
 
     /// <summary>
     /// Completes when an operator has canceled the instance. Code outside <see cref="WithCompensationAsync{T}"/> can await this beside a
-    /// timer or an event, and then clean up. It completes before the open waits fail.
+    /// timer or an event, and then clean up with <see cref="CleanUpAsync"/>. It completes before the open waits fail.
     /// </summary>
     /// <param name="context">The orchestrator's context.</param>
     public static Task WaitForCancelAsync(this TaskOrchestrationContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
         CanceledRun.Current?.IsHandledByCode = true;
-        return OrchestratorState.Of(context).Canceled;
+        var canceled = OrchestratorState.Of(context).Canceled;
+        return (context as WatchedContext)?.Watch.Begin(() => canceled, isTimer: false) ?? canceled;
+    }
+
+    /// <summary>
+    /// Marks steps as cleanup, such as those of a <c>catch</c> or <c>finally</c>. They run after a cancel, and no cancel interrupts them.
+    /// With the defaults of 0.10, a canceled instance takes no other steps but compensations.
+    /// </summary>
+    /// <remarks>The mark adds no step to a history, so you can add it while instances run. A step that fails is not repeated.</remarks>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="steps">Orchestrator code.</param>
+    public static async Task CleanUpAsync(this TaskOrchestrationContext context, Func<Task> steps)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(steps);
+        if (ScopePart.Current is not { IsCompensation: true })
+        {
+            ScopePart.Current = new(new(context, maxAttempts: 1, CleanupScope), IsCompensation: true);
+        }
+
+        await steps();
     }
 
     /// <summary>

@@ -5,6 +5,8 @@ using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -53,6 +55,10 @@ public static class WorkflowServices
             worker.BuildTarget = typeof(WorkerSpaces.Placeholder);
         }
 
+        WorkerTasks.AddTo(services);
+        services.TryAddSingleton<RunningTurns>();
+        services.TryAddSingleton<FailureLog>();
+        services.TryAddSingleton<ResponseReview>();
         services.TryAddSingleton<HeldWork>();
         services.TryAddSingleton<ItemDefaults>();
         services.TryAddSingleton<WorkerConnection>();
@@ -78,9 +84,6 @@ public static class WorkflowServices
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
             .Validate(ScopeTags.WrapConverter);
-        services.AddOptions<DurableTaskRegistry>(worker.Name)
-            .PostConfigure<IServiceProvider>(FaultyActivities.WrapAll)
-            .PostConfigure<IServiceProvider>((registry, host) => new CancelOrchestrator(host, worker.Name).AddTo(registry));
         return worker;
     }
 
@@ -153,6 +156,20 @@ public static class WorkflowServices
         return worker;
     }
 
+    /// <summary>
+    /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
+    /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception.
+    /// </summary>
+    /// <typeparam name="TException">The exception's class or a base class. For a decision, only the class itself counts.</typeparam>
+    /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
+    public static IDurableTaskWorkerBuilder AddOrdinaryOutcome<TException>(this IDurableTaskWorkerBuilder worker)
+        where TException : Exception
+    {
+        ArgumentNullException.ThrowIfNull(worker);
+        worker.Services.Configure<OrdinaryOutcomes>(outcomes => outcomes.Types.Add(typeof(TException)));
+        return worker;
+    }
+
     /// <summary>Adds only a <see cref="DurableTaskClient"/>, for a program that starts and controls workflows but runs none.</summary>
     /// <param name="services">The host's services.</param>
     /// <returns>The client's builder, for the SDK's options such as the default version.</returns>
@@ -172,11 +189,12 @@ public static class WorkflowServices
         IServiceProvider services, string worker, ClusterChannel channel, HeldWork work, WorkerConnection connection)
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        var canceled = new CanceledTurns(services, worker);
-        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping)
+        var turns = services.GetRequiredService<RunningTurns>();
+        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), turns, stopping)
         {
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
             Connection = connection,
+            Review = services.GetRequiredService<ResponseReview>(),
             Defaults = services.GetRequiredService<ItemDefaults>(),
         });
     }

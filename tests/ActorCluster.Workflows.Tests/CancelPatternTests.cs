@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
@@ -10,14 +11,18 @@ using Code = System.Func<Microsoft.DurableTask.TaskOrchestrationContext, System.
 namespace ActorCluster.Tests.Workflows.Package;
 
 /// <summary>Each pattern is canceled where it waits. Its outcome is the steps that have run, its status, and its problem.</summary>
-public sealed class CancelPatternTests : Deployments
+public sealed class CancelPatternTests : ServiceDeployments
 {
+    /// <summary>Ends the ID of an instance that marks its <c>catch</c> and <c>finally</c> blocks as cleanup.</summary>
+    private const string Marked = " marked";
+
     private static readonly Code Hang = context => context.CallActivityAsync("unserved");
     private static readonly Code Timer = context => context.CreateTimer(TimeSpan.FromDays(9), default);
     private static readonly Code Event = context => context.WaitForExternalEvent<bool>("never");
     private static readonly Code Child = context => context.CallSubOrchestratorAsync("child", 5);
     private static readonly Code Broken = context => context.CallActivityAsync("broken");
     private static readonly Code Bug = _ => throw new FormatException("a bug");
+    private static readonly Code Signal = context => Task.FromResult(Tell(context));
     private static readonly Code Refund = Step("refund");
     private static readonly Code Pause =
         context => context.CallActivityAsync("broken", TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromMinutes(30))));
@@ -50,8 +55,10 @@ public sealed class CancelPatternTests : Deployments
             "child 5 of flow, refund, completed"),
         new("swallow in a scope", Scope(All(Catch<Exception>(Hang, All()), Step("charge"))), "undo, terminated"),
         new("any in a scope", Scope(Race(Event, readsWinner: false)), "undo, terminated"),
+        new("finally in a scope", Scope(Finally(Hang, Refund)), "undo, terminated"),
         new("catch around a scope", Catch<TaskFailedException>(Scope(Timer), Step("mail")), "undo, terminated", "undo, mail, completed"),
         new("scope as cleanup", Finally(Hang, Scope(Refund)), "refund, terminated"),
+        new("signal as cleanup", Finally(Hang, Signal), "terminated"),
         new("wait that nothing ends", Both(Event, _ => new TaskCompletionSource().Task), "terminated"),
         new("failed cleanup", Finally(Event, Broken), "terminated, the bank is down"),
         new("failed cleanup that is caught", Catch<Exception>(Finally(Hang, Broken), All()), "completed, the bank is down"),
@@ -81,8 +88,102 @@ public sealed class CancelPatternTests : Deployments
         void Configure(IDurableTaskWorkerBuilder worker) => _ = failsTasks ? worker.UseTaskFailedOnCancel() : worker;
     }
 
-    private static Code Step(string name) =>
-        context => context.CallActivityAsync("step", $"{context.Parent?.InstanceId ?? context.InstanceId}|{name}");
+    /// <summary>An operator skips each parked step.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData(Marked)]
+    public async Task With_the_new_defaults_only_marked_cleanup_runs_and_each_other_step_is_shown(string mark)
+    {
+        Dictionary<string, (string Unmarked, string WithMarks)> outcomes = new()
+        {
+            ["no cleanup"] = ("terminated", "terminated"),
+            ["catch and return"] = ("parked, terminated", "refund, terminated"),
+            ["catch and return in a retry's pause"] = ("parked, terminated", "refund, terminated"),
+            ["catch a failed task"] = ("terminated", "terminated"),
+            ["catch a failed task at a timer"] = ("terminated", "terminated"),
+            ["catch the cancel"] = ("parked, terminated", "refund, terminated"),
+            ["catch the cancel at an event"] = ("parked, terminated", "refund, terminated"),
+            ["swallow"] = ("parked, terminated", "parked, terminated"),
+            ["rethrow"] = ("parked, terminated", "refund, terminated"),
+            ["wrap"] = ("parked, terminated", "refund, terminated"),
+            ["finally that reads results"] = ("parked, terminated", "refund r7, terminated"),
+            ["nested finally"] = ("parked, parked, terminated", "refund, release, terminated"),
+            ["any, read"] = ("parked, terminated", "refund, terminated"),
+            ["any, unread"] = ("parked, terminated", "parked, terminated"),
+            ["all"] = ("parked, terminated", "refund, terminated"),
+            ["stack"] = ("flight, hotel, parked, terminated", "flight, hotel, undo hotel, undo flight, terminated"),
+            ["child"] = ("parked, parked, terminated", "child 5 of flow, refund, terminated"),
+            ["failed child"] = ("parked, terminated", "child 5 of flow, terminated"),
+            ["swallow in a scope"] = ("undo, terminated, 'step'", "undo, terminated, 'step'"),
+            ["any in a scope"] = ("undo, terminated, 'step'", "undo, terminated, 'step'"),
+            ["finally in a scope"] = ("undo, terminated, 'step'", "refund, undo, terminated"),
+            ["catch around a scope"] = ("undo, terminated", "undo, terminated"),
+            ["scope as cleanup"] = ("parked, undo, terminated", "refund, terminated"),
+            ["signal as cleanup"] = ("parked, terminated", "terminated"),
+            ["wait that nothing ends"] = ("running, stalled", "running, stalled"),
+            ["failed cleanup"] = ("parked, terminated", "terminated, the bank is down"),
+            ["failed cleanup that is caught"] = ("parked, terminated", "terminated, the bank is down"),
+            ["failed cleanup in one branch"] = ("parked, terminated", "terminated, the bank is down"),
+            ["bug in the cleanup"] = ("terminated, a bug", "terminated, a bug"),
+            ["bug in the cleanup after a retry's pause"] = ("terminated, a bug", "terminated, a bug"),
+        };
+        await DeployServiceAsync(Register);
+        await Task.WhenAll(Patterns.Select(each => StartAsync(each.Id + mark)));
+        await Clock.SettleAsync();
+
+        await Task.WhenAll(Patterns.Select(each => CancelAsync(each.Id + mark)));
+        await SkipUnmarkedStepsAsync();
+
+        await Assert.AllAsync(Patterns, async each =>
+            Assert.Equal(mark == "" ? outcomes[each.Id].Unmarked : outcomes[each.Id].WithMarks, await OutcomeOfAsync(each.Id + mark)));
+        Assert.Equal(Patterns.Length, await WorkflowReplay.VerifyAsync(Cluster.ExportWorkflowHistoriesAsync("flow"), Register));
+    }
+
+    [Fact]
+    public async Task An_operator_s_retry_takes_an_unmarked_step()
+    {
+        await DeployServiceAsync(Register);
+        await StartAsync("catch and return");
+        await Clock.SettleAsync();
+        await CancelAsync("catch and return");
+        await ProblemAsync(WaitProblem.Parked, "catch and return");
+
+        await RetryAsync("catch and return");
+
+        await EndAsync("catch and return");
+        Assert.Equal("refund, terminated", await OutcomeOfAsync("catch and return"));
+    }
+
+    [Fact]
+    public async Task Cleanup_can_be_marked_while_it_runs_and_a_cancel_then_lets_it_end()
+    {
+        var isMarked = false;
+        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", context =>
+            isMarked ? context.CleanUpAsync(() => ReleaseAsync(context)) : ReleaseAsync(context)));
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        isMarked = true;
+        await CancelAsync();
+        await Clock.AdvanceAsync(TimeSpan.FromDays(10));
+
+        Assert.Equal("refund, release, terminated", await OutcomeOfAsync("a"));
+
+        static Task ReleaseAsync(TaskOrchestrationContext context) => All(Refund, Timer, Step("release"))(context);
+    }
+
+    private static string RootOf(TaskOrchestrationContext context) => context.Parent?.InstanceId ?? context.InstanceId;
+
+    private static Task CleanUp(TaskOrchestrationContext context, Code cleanup) =>
+        RootOf(context).EndsWith(Marked, StringComparison.Ordinal) ? context.CleanUpAsync(() => cleanup(context)) : cleanup(context);
+
+    private static Code Step(string name) => context => context.CallActivityAsync("step", $"{RootOf(context)}|{name}");
+
+    private static bool Tell(TaskOrchestrationContext context)
+    {
+        context.SendEvent("another", "gone", true);
+        return true;
+    }
 
     private static Code Both(Code one, Code other) => context => Task.WhenAll(one(context), other(context));
 
@@ -103,7 +204,7 @@ public sealed class CancelPatternTests : Deployments
         }
         catch (T)
         {
-            await handler(context);
+            await CleanUp(context, handler);
         }
     };
 
@@ -115,7 +216,7 @@ public sealed class CancelPatternTests : Deployments
         }
         catch (Exception cause)
         {
-            await handler(context);
+            await CleanUp(context, handler);
             if (wraps)
             {
                 throw new InvalidOperationException("the order has failed", cause);
@@ -133,7 +234,7 @@ public sealed class CancelPatternTests : Deployments
         }
         finally
         {
-            await cleanup(context);
+            await CleanUp(context, cleanup);
         }
     };
 
@@ -175,13 +276,35 @@ public sealed class CancelPatternTests : Deployments
         .AddActivityFunc("receipt", _ => "r7")
         .AddOrchestratorFunc<int>("child", (context, input) =>
             Finally(Event, Step($"{context.Name} {input} of {context.Parent!.Name}"))(context))
-        .AddOrchestratorFunc("flow", context => Patterns.Single(each => each.Id == context.InstanceId).Code(context));
+        .AddOrchestratorFunc("flow", context => Patterns.Single(each => each.Id == context.InstanceId.Replace(Marked, "")).Code(context));
 
     private async Task<string> OutcomeOfAsync(string id)
     {
         var info = await InfoAsync(id);
         var steps = Done.Select(each => each.Split('|')).Where(each => each[0] == id).Select(each => each[1]);
-        return string.Join(", ", steps.Append(info.Status.Text()).Concat(info.Waits.Select(wait => wait.Text.Split(": ")[^1])));
+        return string.Join(", ", steps.Append(info.Status.Text()).Concat(info.Waits.Select(EndOf)));
+
+        static string EndOf(Wait wait) => wait.Problem == WaitProblem.Stalled ? "stalled" : wait.Text.Split(": ")[^1];
+    }
+
+    private async Task SkipUnmarkedStepsAsync()
+    {
+        while (true)
+        {
+            await Clock.SettleAsync();
+            var parked = await Node.Replica.WorkflowService.AskAsync<ParkedWork>(new ParkedWorkQuery(null, 99), Consistency.Local, default);
+            var unmarked = parked.Items.Where(item => item.Reason.Contains("is not marked as cleanup")).ToList();
+            if (unmarked.Count == 0)
+            {
+                return;
+            }
+
+            foreach (var item in unmarked)
+            {
+                Done.Enqueue($"{(await InfoAsync(item.Id)).ParentId ?? item.Id}|parked");
+                await SkipAsync(item.Id);
+            }
+        }
     }
 
     /// <summary><c>WithFailedTasks</c> is the outcome under <see cref="WorkflowServices.UseTaskFailedOnCancel"/>, if it differs.</summary>

@@ -8,6 +8,8 @@ internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsu
     /// <summary>Null for the space of the host's client.</summary>
     public SpacePattern? Spaces { get; init; }
 
+    public required Type Handler { get; init; }
+
     /// <summary>Throws if the handler needs a service that is not registered.</summary>
     public required Action<IServiceProvider> EnsureServices { get; init; }
 

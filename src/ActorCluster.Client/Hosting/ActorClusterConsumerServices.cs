@@ -85,6 +85,7 @@ public static class ActorClusterConsumerServices
         var definition = new ConsumerDefinition(topic, group, options, methods)
         {
             Spaces = spaces,
+            Handler = typeof(THandler),
             EnsureServices = ScopedInstance.EnsureServicesOf<THandler>,
             UseHandlerAsync = (provider, call) => ScopedInstance.UseAsync<THandler, bool>(
                 provider.GetRequiredService<IServiceScopeFactory>(),

@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Client;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Hosting;
@@ -43,7 +44,7 @@ internal static class ScopedInstance
         }
 
         var missing = typeof(T).GetConstructors()
-            .Select(constructor => constructor.GetParameters().Where(IsMissing).Select(parameter => parameter.ParameterType.Name).ToList())
+            .Select(constructor => constructor.GetParameters().Where(IsMissing).Select(each => NameOf(each.ParameterType)).ToList())
             .MinBy(names => names.Count);
         if (missing is { Count: > 0 })
         {
@@ -54,6 +55,18 @@ internal static class ScopedInstance
             !parameter.HasDefaultValue
             && !parameter.IsDefined(typeof(FromKeyedServicesAttribute))
             && !registered.IsService(parameter.ParameterType);
+    }
+
+    private static string NameOf(Type service)
+    {
+        if (!service.IsGenericType)
+        {
+            return service.Name;
+        }
+
+        var arguments = string.Join(", ", service.GenericTypeArguments.Select(NameOf));
+        var name = $"{service.Name.Split('`')[0]}<{arguments}>";
+        return service.GetGenericTypeDefinition() == typeof(IAggregateStore<>) ? $"{name} with AddAggregate<{arguments}>()" : name;
     }
 
     private static async ValueTask DisposeAsync(object instance)

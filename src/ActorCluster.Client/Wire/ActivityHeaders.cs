@@ -29,8 +29,8 @@ internal static class ActivityHeaders
     }
 
     /// <summary>
-    /// Whether an activity is sampled, or goes on in a trace that began elsewhere. Frameworks make one for each request, also where nobody
-    /// listens.
+    /// Whether a sampler has decided on an activity, or it goes on in a trace that began elsewhere. The decision not to sample must travel
+    /// too. Frameworks make an activity without a source for each request where nobody listens.
     /// </summary>
     public static bool IsInTrace(Activity activity)
     {
@@ -45,6 +45,6 @@ internal static class ActivityHeaders
             root = parent;
         }
 
-        return activity.Recorded || root.ParentSpanId != default;
+        return activity.Recorded || root.ParentSpanId != default || root.Source.Name.Length > 0;
     }
 }

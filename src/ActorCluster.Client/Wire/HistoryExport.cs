@@ -56,7 +56,8 @@ internal static class HistoryExport
             if (page.Text("next") is not { } next)
             {
                 var isRewinding = page.GetProperty("isRewinding").GetRawText();
-                return $$"""{"instanceId":"{{JsonEncodedText.Encode(id)}}","isRewinding":{{isRewinding}},"events":["""
+                var defaults = page.Optional("defaults")?.GetRawText() is { } number and not "0" ? $"\"defaults\":{number}," : "";
+                return $$"""{"instanceId":"{{JsonEncodedText.Encode(id)}}","isRewinding":{{isRewinding}},{{defaults}}"events":["""
                     + string.Join(",", events) + "]}";
             }
 

@@ -92,4 +92,5 @@ internal static class LogKind
     public const int Service = 2001;
     public const int WorkerDefaults = 2002; // the registration of a worker whose new instances get a release's defaults
     public const int CancelInCommit = 2010; // passes over a missing instance, and is skipped when the commit is repeated
+    public const int DismissFailure = 2011;
 }

@@ -3,9 +3,9 @@ namespace ActorCluster.Core.Storage;
 /// <summary>
 /// A table's number, from 1 to 254, as stored on disk. Each feature declares its tables in its own folder, within its range:
 /// <code>
-///   1–15 keys and leases     32–47 groups and message IDs    128–143 event indexes    160–165 schedules    192–207 the log itself
+///   1–15 keys and leases     32–47 groups and message IDs    128–143 event indexes    160–162 schedules    192–207 the log itself
 ///  16–31 sagas               48–63 persistent actors         144–159 workflows        176–191 Kafka        208–213 spaces
-///                                                           166–175 workflows        224–231 Kafka        240–242 the archive
+///                                                           163–175 workflows        224–231 Kafka        240–242 the archive
 ///                                                           139–142, 250 links       252–253 derived IDs
 ///                                                           247–249 imports         214–215 services
 /// </code>

@@ -11,6 +11,10 @@ internal sealed class SpaceRule(IActorCluster cluster, SpacePattern? served)
     /// <summary>The space of the host's client. Its rows have no space in their names.</summary>
     public string Own { get; } = (cluster as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
 
+    public bool ServesCaller => served?.Matches(CallersSpace) ?? CallersSpace == Own;
+
+    private string CallersSpace => SpaceScope.Current ?? served?.OnlyName ?? Own;
+
     /// <summary>The caller's space; null if the registration has no pattern.</summary>
     /// <param name="subject">What is called, for the error.</param>
     /// <exception cref="InvalidOperationException">The caller's space is not served.</exception>
@@ -21,8 +25,8 @@ internal sealed class SpaceRule(IActorCluster cluster, SpacePattern? served)
             (cluster as ActorClusterClient)?.Calls.Guard.Check();
         }
 
-        var space = SpaceScope.Current ?? served?.OnlyName ?? Own;
-        if (!(served?.Matches(space) ?? space == Own))
+        var space = CallersSpace;
+        if (!ServesCaller)
         {
             throw new InvalidOperationException(
                 $"{subject} serves '{served?.ToString() ?? Own}', but is called in space '{space}': "

@@ -1,56 +1,29 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Entities;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows.Canceling;
 
 /// <summary>The SDK's context, with each wait passed through a <see cref="CanceledRun"/>.</summary>
-internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRun run, CanceledTurn turn, object? startInput)
-    : TaskOrchestrationContext
+internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRun run) : ForwardingContext(sdk)
 {
     private readonly AbandonedLocks _locks = new();
 
-    public override TaskName Name => turn.Workflow;
-
-    public override string InstanceId => sdk.InstanceId;
-
-    public override ParentOrchestrationInstance? Parent => turn is { ParentName: { } name, ParentId: { } id } ? new(name, id) : null;
-
-    public override DateTime CurrentUtcDateTime => sdk.CurrentUtcDateTime;
-
-    public override bool IsReplaying => sdk.IsReplaying;
-
-    public override string Version => sdk.Version;
-
-    public override IReadOnlyDictionary<string, object?> Properties => sdk.Properties;
-
-    public override TaskOrchestrationEntityFeature Entities => field ??= new CancelableEntities(sdk.Entities, run, _locks);
-
-    protected override ILoggerFactory LoggerFactory => sdk.ReplaySafeLoggerFactory;
-
-    public override T GetInput<T>() => (T)startInput!;
-
-    public override Guid NewGuid() => sdk.NewGuid();
-
-    public override void SetCustomStatus(object? customStatus) => sdk.SetCustomStatus(customStatus);
-
-    public override void ContinueAsNew(object? newInput = null, bool preserveUnprocessedEvents = true) =>
-        sdk.ContinueAsNew(newInput, preserveUnprocessedEvents);
-
-    public override void ContinueAsNew(ContinueAsNewOptions options) => sdk.ContinueAsNew(options);
+    public override TaskOrchestrationEntityFeature Entities => field ??= new CancelableEntities(Inner.Entities, run, _locks);
 
     public override Task<T> CallActivityAsync<T>(TaskName name, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Task, () => sdk.CallActivityAsync<T>(name, input, options), name.Name);
+        run.Begin(WaitKind.Task, () => Inner.CallActivityAsync<T>(name, input, options), name.Name);
 
     public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Task, _locks.After(() => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options)), orchestratorName);
+        run.Begin(
+            WaitKind.Task, _locks.After(() => Inner.CallSubOrchestratorAsync<T>(orchestratorName, input, options)), orchestratorName);
 
     /// <summary>The SDK splits a long timer into several. An interrupted one must not set its next part.</summary>
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => run.Begin(WaitKind.Timer, async () =>
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, OpenWait.Interruption);
-        await sdk.CreateTimer(fireAt, linked.Token);
+        await Inner.CreateTimer(fireAt, linked.Token);
         return true;
     }, name: "timer");
 
@@ -66,7 +39,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
     }
 
     public override void SendEvent(string instanceId, string eventName, object payload) =>
-        run.Send(eventName, () => sdk.SendEvent(instanceId, eventName, payload));
+        run.Send(eventName, () => Inner.SendEvent(instanceId, eventName, payload));
 
     private static async Task<T> WithDefault<T>(Task task)
     {
@@ -78,7 +51,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
     private Task<T> ReceiveAsync<T>(string eventName, CancellationToken cancellationToken)
     {
         var interruption = new CancellationTokenSource();
-        var received = sdk.WaitForExternalEvent<T>(eventName, interruption.Token);
+        var received = Inner.WaitForExternalEvent<T>(eventName, interruption.Token);
         var result = new TaskCompletionSource<T>();
         _ = ForwardAsync();
         OpenWait.Interruption.Register(interruption.Cancel);

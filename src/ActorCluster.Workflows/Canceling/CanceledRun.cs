@@ -54,6 +54,9 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
 
     protected TaskOrchestrationContext Sdk => sdk;
 
+    /// <summary>Whether the wait that follows the open call of a locked entity fails in its place.</summary>
+    protected virtual bool SparesLockedCalls => !IsHandledByCode;
+
     protected bool IsInCanceledScope => HasNotice && ScopePart.Current is { IsUndoing: false, Scope.CleansUp: false };
 
     public virtual async Task<object?> RunAsync(Func<Task<object?>> code)
@@ -144,7 +147,7 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
         waits.FindAll(wait => wait.Kind != WaitKind.LockedCall).ForEach(wait => wait.Interrupt());
 
         // Beside a failed activity, the wait after a locked call may be cleanup already.
-        if (!IsHandledByCode && !waits.Exists(wait => wait.Kind == WaitKind.Task))
+        if (SparesLockedCalls && !waits.Exists(wait => wait.Kind == WaitKind.Task))
         {
             _spared.UnionWith(waits.Where(wait => wait.Kind == WaitKind.LockedCall));
         }

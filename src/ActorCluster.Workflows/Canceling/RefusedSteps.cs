@@ -24,6 +24,6 @@ internal sealed partial class RefusedSteps(TaskOrchestrationContext sdk)
     [LoggerMessage(
         LogLevel.Warning,
         "Workflow instance {InstanceId} is canceled, so its step {Step} does not run. "
-        + "If the step is cleanup, add it as a compensation in WithCompensationAsync")]
+        + "If the step is cleanup, add it as a compensation in WithCompensationAsync, or put it into CleanUpAsync")]
     private static partial void LogRefused(ILogger logger, string instanceId, string step);
 }

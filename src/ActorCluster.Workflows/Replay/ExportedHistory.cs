@@ -18,6 +18,7 @@ public sealed class ExportedHistory
         _json = json;
         InstanceId = root.GetProperty("instanceId").GetString() ?? throw new FormatException("the history has no instance ID");
         IsRewinding = root.GetProperty("isRewinding").GetBoolean();
+        Defaults = root.TryGetProperty("defaults", out var defaults) ? defaults.GetInt32() : 0;
         Events = [.. root.GetProperty("events").EnumerateArray().Select(each => EventParser.Parse<P.HistoryEvent>(each.GetRawText()))];
     }
 
@@ -25,6 +26,9 @@ public sealed class ExportedHistory
     public string InstanceId { get; }
 
     internal IReadOnlyList<P.HistoryEvent> Events { get; }
+
+    /// <summary>See <see cref="WorkerProtocol.Defaults"/>; 0 for the releases up to 0.9.</summary>
+    internal int Defaults { get; }
 
     /// <summary>Whether a rewind has removed steps that the next turn takes again.</summary>
     internal bool IsRewinding { get; }

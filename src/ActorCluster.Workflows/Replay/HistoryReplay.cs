@@ -1,5 +1,7 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Legacy.Canceling;
+using Google.Protobuf.WellKnownTypes;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Replay;
@@ -23,7 +25,11 @@ internal sealed class HistoryReplay(ExportedHistory history)
         ExecutionId = _start!.OrchestrationInstance.ExecutionId,
         PastEvents = { Replayable.TakeWhile(each => each is { ExecutionTerminated: null, ExecutionCompleted: null }) },
         EntityParameters = new() { EntityMessageReorderWindow = new() },
+        Properties = { Properties },
     };
+
+    private Dictionary<string, Value> Properties =>
+        history.Defaults == 0 ? [] : new() { [WorkerProtocol.Defaults] = Value.ForNumber(history.Defaults) };
 
     /// <summary>A cancel that has ended under an earlier release's rule is not checked.</summary>
     private IEnumerable<P.HistoryEvent> Replayable =>

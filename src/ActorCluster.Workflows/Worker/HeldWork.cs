@@ -43,5 +43,8 @@ internal sealed class HeldWork
         activity?.End();
     }
 
-    public void Cancel(string token) => _items.GetValueOrDefault(token)?.Cancel();
+    /// <summary>Null unless the item is an activity.</summary>
+    public RunningActivity? Find(string token) => _items.GetValueOrDefault(token);
+
+    public void Cancel(string token) => Find(token)?.Cancel();
 }

@@ -1,5 +1,4 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Workflows.Canceling;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -7,7 +6,7 @@ namespace ActorCluster.Workflows.Worker;
 
 /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
 internal sealed class ItemReader(
-    IAsyncStreamReader<P.WorkItem> items, HeldWork work, CanceledTurns canceled, Func<P.WorkItem, Task> giveBack)
+    IAsyncStreamReader<P.WorkItem> items, HeldWork work, RunningTurns turns, Func<P.WorkItem, Task> giveBack)
     : IAsyncStreamReader<P.WorkItem>
 {
     /// <summary>Null if the application has its own converter.</summary>
@@ -52,13 +51,17 @@ internal sealed class ItemReader(
             if (Current.OrchestratorRequest is { } turn)
             {
                 Values?.WritesTypedCommits = turn.Properties.ContainsKey(WorkerProtocol.TypedCommits);
-                canceled.Redirect(turn);
             }
 
             if (!work.IsStopping)
             {
                 work.Add(Current);
                 Defaults.Note(Current);
+                if (Current.OrchestratorRequest is { } request)
+                {
+                    turns.Add(Current.CompletionToken, request);
+                }
+
                 return true;
             }
 

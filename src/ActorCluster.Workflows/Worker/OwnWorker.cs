@@ -1,6 +1,7 @@
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
+using ActorCluster.Workflows.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -20,7 +21,8 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public bool ClaimsWhenAsked => true;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken) =>
+        NewDefaults.Of(services).RequiresServicesOfActivities ? ActivityServices.RequireAsync(services) : Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

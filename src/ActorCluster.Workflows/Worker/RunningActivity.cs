@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
@@ -14,14 +15,15 @@ internal sealed class RunningActivity
     private static readonly ConditionalWeakTable<string, RunningActivity> ByInstanceId = [];
 
     private readonly CancellationTokenSource _canceled = new();
-    private readonly string _name;
     private int _hasHeartbeat;
     private volatile bool _hasEnded;
 
     public RunningActivity(P.WorkItem item)
     {
         Token = item.CompletionToken;
-        _name = item.ActivityRequest.Name;
+        Name = item.ActivityRequest.Name;
+        var trace = item.ActivityRequest.ParentTraceContext;
+        Trace = ActivityContext.TryParse(trace?.TraceParent, trace?.TraceState, isRemote: true, out var parent) ? parent : default;
         var instance = item.ActivityRequest.OrchestrationInstance;
         instance.InstanceId = new string(instance.InstanceId.AsSpan());
         ByInstanceId.AddOrUpdate(instance.InstanceId, this);
@@ -29,7 +31,19 @@ internal sealed class RunningActivity
 
     public string Token { get; }
 
+    public string Name { get; }
+
+    /// <summary>The caller's place in its trace; the default outside a trace.</summary>
+    public ActivityContext Trace { get; }
+
+    /// <summary>The exception with which the attempt has ended.</summary>
+    public Exception? Thrown { get; set; }
+
     public CancellationToken Cancellation => _canceled.Token;
+
+    /// <summary>As <see cref="Of"/>, but also null if the context has a copy of the instance ID.</summary>
+    public static RunningActivity? Find(TaskActivityContext context) =>
+        ByInstanceId.TryGetValue(context.InstanceId, out var running) ? running : null;
 
     /// <summary>Null if the activity does not run on a worker of <see cref="WorkflowServices.AddWorkflows"/>.</summary>
     /// <exception cref="NotSupportedException">It does, but the context has a copy of the instance ID.</exception>
@@ -45,7 +59,7 @@ internal sealed class RunningActivity
             return running;
         }
 
-        var isMissed = ByInstanceId.Any(each => !each.Value._hasEnded && each.Key == id && each.Value._name == context.Name.Name);
+        var isMissed = ByInstanceId.Any(each => !each.Value._hasEnded && each.Key == id && each.Value.Name == context.Name.Name);
         return isMissed ? throw UnsupportedSdk.Copied($"the instance ID of activity '{context.Name}'") : null;
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using P = Microsoft.DurableTask.Protobuf;
@@ -58,8 +59,8 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
     }
 
     public override object? Deserialize(string? data, Type targetType) =>
-        targetType == typeof(CancelOrchestrator.RawInput)
-            ? new CancelOrchestrator.RawInput(data)
+        targetType == typeof(RawValue)
+            ? new RawValue(data)
             : values.Deserialize(ActivityCause.TakeFrom(EarlierActivities.TakeFrom(data)), targetType);
 
     public override T? Deserialize<T>(string? data)

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Failures;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -12,10 +12,10 @@ namespace ActorCluster.Workflows.Worker;
 /// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
 /// <param name="newestVersion">The newest version of the tasks that have none of their own; null if the worker serves any.</param>
-/// <param name="canceled">Amends the turns of canceled instances.</param>
+/// <param name="turns">What the code of each turn shares with its response.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
 internal sealed class WorkerInterceptor(
-    ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CanceledTurns canceled, CancellationToken hostStopping)
+    ClusterChannel channel, HeldWork work, Func<string?> newestVersion, RunningTurns turns, CancellationToken hostStopping)
     : Interceptor
 {
     /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
@@ -32,6 +32,8 @@ internal sealed class WorkerInterceptor(
 
     public required ItemDefaults Defaults { get; init; }
 
+    public required ResponseReview Review { get; init; }
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -42,7 +44,6 @@ internal sealed class WorkerInterceptor(
             return continuation(request, context);
         }
 
-        CanceledTurns.HideOrchestrator(limits.WorkItemFilters);
         Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
         headers.Add(WorkerProtocol.TurnNote, "true");
         if (newestVersion() is { } version)
@@ -66,7 +67,7 @@ internal sealed class WorkerInterceptor(
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, canceled, GiveBackAsync)
+        object items = new ItemReader(feed, work, turns, GiveBackAsync)
         {
             Values = channel.Values as ClusterDataConverter,
             Connection = Connection,
@@ -119,6 +120,12 @@ internal sealed class WorkerInterceptor(
 
                 var turn = request as P.OrchestratorResponse;
                 var cancellation = context.Options.CancellationToken;
+                if (turns.Remove(token) is { } running && turn is not null)
+                {
+                    Review.Review(running, turn);
+                    StepTraces.AddTo(turn, running);
+                }
+
                 LastCommit.FoldEnd(turn);
                 using var decisions = turn is null || channel.Calls is null ? null : new TurnDecisions(channel.Calls, cancellation);
                 if (decisions is not null)
@@ -177,6 +184,8 @@ internal sealed class WorkerInterceptor(
                 await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
                 return new();
             }
+
+            Review.Review(work.Find(result.CompletionToken), result);
 
             // Headers that the application has added are meant for the SDK's own method.
             var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;

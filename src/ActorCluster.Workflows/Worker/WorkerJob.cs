@@ -1,5 +1,6 @@
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,7 +33,8 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
         using var channel = new ClusterChannel(services, space.Cluster) { Values = services.GetRequiredService<ClusterChannel>().Values };
         var options = services.GetRequiredService<IOptionsFactory<GrpcDurableTaskWorkerOptions>>().Create(builder.Name);
         options.CallInvoker = WorkflowServices.InvokerOf(services, builder.Name, channel, _work, _connection);
-        using var worker = (BackgroundService)builder.Build(new WithOptions(services, options));
+        var ofSpace = new ReplacedOptions<GrpcDurableTaskWorkerOptions>(services, builder.Name, options);
+        using var worker = (BackgroundService)builder.Build(services.GetRequiredService<WorkerTasks>().ProvideTo(ofSpace));
         using var reporter = ActivatorUtilities.CreateInstance<WorkReporter>(services, channel, _work);
         using var aborting = abort.Register(reporter.Dispose);
         try
@@ -54,18 +56,4 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
 
     /// <summary>The cluster's status reports workflows that make no progress.</summary>
     public Task<WorkProblem?> CheckAsync(CancellationToken cancellation) => Task.FromResult(_connection.Problem);
-
-    /// <summary>The host's services, with other gRPC options for the worker.</summary>
-    private sealed class WithOptions(IServiceProvider services, GrpcDurableTaskWorkerOptions options)
-        : IServiceProvider, IOptionsMonitor<GrpcDurableTaskWorkerOptions>
-    {
-        public GrpcDurableTaskWorkerOptions CurrentValue => options;
-
-        public object? GetService(Type serviceType) =>
-            serviceType == typeof(IOptionsMonitor<GrpcDurableTaskWorkerOptions>) ? this : services.GetService(serviceType);
-
-        public GrpcDurableTaskWorkerOptions Get(string? name) => options;
-
-        public IDisposable? OnChange(Action<GrpcDurableTaskWorkerOptions, string?> listener) => null;
-    }
 }

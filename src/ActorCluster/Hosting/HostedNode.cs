@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.ReadModels.Projecting;
@@ -6,6 +7,7 @@ using ActorCluster.Sagas.Calls;
 using ActorCluster.Settings;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Remote;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -24,6 +26,9 @@ internal sealed class HostedNode : IAsyncDisposable
           stdout-loglevel = OFF
         }
         """;
+
+    /// <summary>The usual cause of an address that is in use.</summary>
+    public const string SecondNode = "If another instance has the address, connect to its node with AddActorClusterClient";
 
     /// <exception cref="SettingsException">The settings are wrong: all errors at once.</exception>
     public HostedNode(ActorClusterOptions options, IServiceProvider services)
@@ -51,6 +56,12 @@ internal sealed class HostedNode : IAsyncDisposable
         {
             const string InTests = "In tests, give each host a node of its own: call UseActorClusterTestNode in ConfigureTestServices";
             throw new SettingsException([error with { Rule = $"{error.Rule}. {InTests}" }]);
+        }
+        catch (RemoteTransportException taken)
+            when (taken.GetBaseException().GetBaseException() is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
+        {
+            var separate = $"For a separate cluster, set Client, Http and Remoting of {HostSettings.Section}:Members:{node.Name}";
+            throw new RemoteTransportException($"{taken.Message}. {SecondNode}. {separate}", taken);
         }
     }
 

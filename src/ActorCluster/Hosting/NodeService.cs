@@ -70,7 +70,7 @@ internal sealed partial class NodeService(
             var member = $"{HostSettings.Section}:Members:{node.Name.Name}";
             throw new IOException(
                 $"{e.Message.TrimEnd('.')}. The node serves other programs there: "
-                + $"set Client, Http and Remoting of {member}, or ServesClients = false",
+                + $"set Client, Http and Remoting of {member}, or ServesClients = false. {HostedNode.SecondNode}",
                 e.InnerException);
         }
     }

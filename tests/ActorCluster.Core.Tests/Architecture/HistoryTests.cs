@@ -54,7 +54,7 @@ public sealed partial class HistoryTests
             "ChecksumMark: SqliteDatabase TablesCheck",
             "ClassHeader: EventClass Events ProjectionHarness",
             "DynamicCalls: ApplyMethod",
-            "EarlierCanceledRun: CancelOrchestrator CanceledTurns HistoryReplay",
+            "EarlierCanceledRun: HistoryReplay WorkflowRuns",
             "EarlierDeclarations: ConsumerFilter",
             "EarlierRules: EventStore RuleContext",
             "ErrorTexts: CallFailedException Failover GrpcClient MembersClient ReceivedEventCommits",

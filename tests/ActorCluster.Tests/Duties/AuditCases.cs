@@ -36,6 +36,7 @@ internal static class AuditCases
         POST /v1/workflows/{id}/suspend | workflow.suspend web
         POST /v1/workflows/{id}/resume | workflow.resume web
         POST /v1/workflows/{id}/rewind | workflow.rewind web
+        POST /v1/workflows/{id}/dismiss | workflow.dismiss web
         POST /v1/workflows/{id}/cancel | workflow.cancel canceled
         POST /v1/workflows/{id}/terminate | workflow.terminate web
         POST /v1/workflows/{id}/restart | workflow.restart ended
@@ -108,6 +109,7 @@ internal static class AuditCases
         POST /v1/workflows/{id}/fail | workflow.fail
         POST /v1/workflow-changes/retry | workflow.retry
         POST /v1/workflow-changes/rewind | workflow.rewind
+        POST /v1/workflow-changes/dismiss | workflow.dismiss
         POST /v1/losses/accept | loss.accept
         """);
 
@@ -148,6 +150,7 @@ internal static class AuditCases
         SuspendWorkflow | workflow.suspend none
         ResumeWorkflow | workflow.resume none
         RewindWorkflow | workflow.rewind none
+        DismissFailure | workflow.dismiss none
         PurgeWorkflow | workflow.purge none
         RetryParkedWork | workflow.retry none
         ResolveWork | workflow.retry none

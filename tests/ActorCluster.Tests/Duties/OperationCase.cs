@@ -170,6 +170,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new SuspendWorkflow("none", Large))),
         new(Nothing, Of(new ResumeWorkflow("none", null))),
         new(Nothing, Of(new RewindWorkflow("none", null))),
+        new(Nothing, Of(new DismissFailure("none", null))),
         new(Nothing, Of(new PurgeWorkflow("none"))),
         new(Nothing, Of(new RetryParkedWork("none"))),
         new(Nothing, Of(new ResolveWork("none", WorkAction.Retry))),

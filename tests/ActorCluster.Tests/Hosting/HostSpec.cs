@@ -152,6 +152,16 @@ public sealed class HostSpec : IDisposable
     }
 
     [Fact]
+    public void A_second_embedded_node_is_told_to_connect_to_the_first()
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        using var host = Build(settings: new() { ["ActorCluster:Members:host:Remoting"] = other.LocalEndpoint.ToString() });
+        var error = Assert.Throws<Akka.Remote.RemoteTransportException>(host.Start);
+        Assert.Contains("connect to its node with AddActorClusterClient", error.Message);
+    }
+
+    [Fact]
     public void A_saga_whose_class_needs_a_service_that_is_not_registered_ends_the_start()
     {
         using var host = Build(configure: options => options.AddSaga<Payment>("payment", saga => saga.Step("pay", payment => payment.PayAsync)));

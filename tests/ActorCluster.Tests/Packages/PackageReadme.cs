@@ -82,6 +82,25 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
         await RunServiceAsync(folder);
         Assert.True(Directory.Exists(Path.Combine(folder, "Service", "node-data", "n1")));
+        await RefuseChangingWorkflowAsync(Path.Combine(folder, "Service"));
+    }
+
+    private static async Task RefuseChangingWorkflowAsync(string service)
+    {
+        await File.WriteAllTextAsync(Path.Combine(service, "Careless.cs"), """
+            using Microsoft.DurableTask;
+
+            public class Careless : TaskOrchestrator<string, string>
+            {
+                public override async Task<string> RunAsync(TaskOrchestrationContext context, string url)
+                {
+                    await Task.Delay(100);
+                    return $"{DateTime.Now} {Guid.NewGuid()} {await new HttpClient().GetStringAsync(url)}";
+                }
+            }
+            """);
+        var refusal = await Assert.ThrowsAsync<Xunit.Sdk.TrueException>(() => PackedClone.CompileAsync(service, "build"));
+        Assert.All(["DURABLE0001", "DURABLE0002", "DURABLE0003", "DURABLE0005"], rule => Assert.Contains($"error {rule}", refusal.Message));
     }
 
     /// <summary>A store's package has no API. Only its own code can refuse this location, which it does before any request.</summary>

@@ -26,9 +26,16 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>The start fails unless each registered aggregate takes or ignores each of its declared events.</summary>
     public bool RequiresEachEvent => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>The start fails if an activity needs a service that is not registered.</summary>
+    public bool RequiresServicesOfActivities => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>A wait of the test clock throws if a workflow is stuck.</summary>
+    public bool FailsTestsAtStuckWorkflows => Release >= ReleaseDefaults.V0_10;
+
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
-    /// depend on its space.
+    /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
+    /// takes only steps that are marked as cleanup.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 

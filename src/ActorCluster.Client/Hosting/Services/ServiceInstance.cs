@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Messages;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -9,7 +10,7 @@ namespace ActorCluster.Client.Hosting.Services;
 /// <summary>Takes one instance of a named service through its stages, and is its readiness check.</summary>
 internal sealed class ServiceInstance(
     ServiceIdentity identity, ServiceClaims claims, IEnumerable<IHostedWork> work, InstanceReporter reporter, Handover handover,
-    ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
+    IEnumerable<ConsumerDefinition> consumers, ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
 {
     /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
@@ -40,6 +41,7 @@ internal sealed class ServiceInstance(
         _log.LogInformation(
             "This is instance {Instance} of service {Service}, with the defaults of {Defaults}",
             identity.Instance, identity.Name, identity.Defaults);
+        ForgottenHandlers.Warn(Assembly.GetEntryAssembly(), consumers, _log);
         reporter.Start();
     }
 

@@ -91,10 +91,11 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
     {
         var kept = KeptOf(instance);
 
-        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn. One with later defaults
-        // than the instance must know which values are the instance's.
+        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn, and with the new defaults
+        // for unreadable signals. One with later defaults than the instance must know which values are the instance's.
         var defaults = instance.DefaultsOn(worker, id => WorkflowRows.Instance(rows, id));
-        var mayStream = StreamsHistory && (Kept is null || instance.Cancel == CancelStage.None) && defaults >= worker.Defaults;
+        var readsHistory = Kept is not null && (instance.Cancel != CancelStage.None || defaults > 0);
+        var mayStream = StreamsHistory && !readsHistory && defaults >= worker.Defaults;
         var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes;
         List<WorkflowEvent> unread = [Turn.StartOf(lease), .. instance.Inbox.Peek(rows).Take(lease.Messages)];
         return new(lease.Token, WorkKind.Turn, instance.Id, instance.ExecutionId, unread)

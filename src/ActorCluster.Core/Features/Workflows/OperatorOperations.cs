@@ -142,6 +142,23 @@ internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOpera
     protected override int Change(WorkflowStore workflows) => new Cancellation(workflows).Request(Id, Reason);
 }
 
+/// <summary>Ends the problem of a failed instance, which stays as it is. Only the audit trail keeps the reason.</summary>
+internal sealed record DismissFailure(string Id, string? Reason) : WorkflowOperation
+{
+    public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
+
+    protected override int Change(WorkflowStore workflows)
+    {
+        if (workflows.Instances.Find(Id) is not { } instance || !OpenFailures.Remove(workflows.Store, instance))
+        {
+            return 0;
+        }
+
+        workflows.Instances.Announce(Id);
+        return 1;
+    }
+}
+
 /// <summary>One of many changes in a command. It does nothing if the instance has another execution by now, or refuses it.</summary>
 internal sealed record GuardedChange(string Id, string ExecutionId, WorkflowOperation Guarded) : WorkflowOperation
 {

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
+using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
 
@@ -29,7 +30,11 @@ internal sealed record WorkAgesQuery : RuleQuery
             [.. queues.OrderByDescending(each => each.IsUnserved).ThenBy(each => each.SinceUnixMs).Take(MaxNames)],
             [.. running.OrderBy(each => each.SinceUnixMs).Take(MaxNames)],
             workflows.Totals.Parked,
-            workflows.Totals.Blocked);
+            workflows.Totals.Blocked - workflows.Totals.Stalled)
+        {
+            Stalled = workflows.Totals.Stalled,
+            Failed = OpenFailures.CountIn(context.Store),
+        };
         var overrun = workflows.Work.Overruns.All.Where(FillsLimit).MinBy(each => each.SinceUnixMs);
         return (ages with { Paused = paused.Count(), OldestOverrun = overrun }, null);
 
@@ -58,6 +63,12 @@ internal sealed record RunningAge(string Activity, long SinceUnixMs);
 internal sealed record WorkAges(IReadOnlyList<QueueAge> Queues, IReadOnlyList<RunningAge> Running, long Parked, long Mismatched)
     : QueryResult
 {
+    /// <summary>The instances whose code waits for nothing durable.</summary>
+    public long Stalled { get; init; }
+
+    /// <summary>See <see cref="OpenFailures"/>.</summary>
+    public long Failed { get; init; }
+
     /// <summary>How many paused activities and workflows have work that waits.</summary>
     public int Paused { get; init; }
 

@@ -59,6 +59,7 @@ internal static class WorkflowCoding
         Codec.Of<StartOrSignal>(WriteStartOrSignal, (ref from) => new(from.Text(), from.OptionalText(), ReadStart(ref from))),
         Codec.Of<ConnectWithLimits>(ConnectWithLimits.Write, ConnectWithLimits.Read),
         Codec.Of<ExpireClaims>(ExpireClaims.Write, ExpireClaims.Read),
+        About<DismissFailure>(dismiss => (dismiss.Id, dismiss.Reason, false), (id, reason, _) => new(id, reason)),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -70,6 +71,7 @@ internal static class WorkflowCoding
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
         CancelWorkflow { IsInCommit: true } => LogKind.CancelInCommit,
+        DismissFailure or GuardedChange { Guarded: DismissFailure } => LogKind.DismissFailure,
         _ => LogKind.Workflow,
     };
 

@@ -35,6 +35,9 @@ internal static class WorkflowNames
     /// <summary>Begins the name of an event by which that worker records a step that a canceled scope has refused.</summary>
     public const string RefusedPrefix = "actorcluster.refused:";
 
+    /// <summary>The error type by which that worker reports unfinished code that waits for nothing durable.</summary>
+    public const string Stalled = "actorcluster.stalled";
+
     public const string CanceledException = "ActorCluster.Workflows.WorkflowCanceledException";
 
     public static bool IsRefusal(string? name) => name?.StartsWith(RefusedPrefix, StringComparison.Ordinal) == true;

@@ -140,6 +140,7 @@ internal sealed record WorkflowHistoryQuery(string Id, long From = 0) : RuleQuer
         return new($"{instance.ExecutionId}/{instance.Rewinds}", events, next)
         {
             ExecutionId = instance.ExecutionId,
+            Defaults = instance.Defaults,
             IsRewinding = instance.Rewinds > 0 && (instance.Inbox.Count > 0 || instance.Status == WorkflowStatus.Terminated),
         };
     }
@@ -149,6 +150,9 @@ internal sealed record WorkflowHistoryQuery(string Id, long From = 0) : RuleQuer
 internal sealed record WorkflowHistory(string Edition, IReadOnlyList<WorkflowEvent> Events, long? Next) : QueryResult
 {
     public string ExecutionId { get; init; } = "";
+
+    /// <inheritdoc cref="Instance.Defaults"/>
+    public int Defaults { get; init; }
 
     /// <summary>Whether a rewind may have removed actions that no turn has recorded again.</summary>
     public bool IsRewinding { get; init; }

@@ -18,6 +18,12 @@ internal static class WorkflowTags
     /// <summary>The activity or child compensates the steps of this scope.</summary>
     public const string Undoes = "actorcluster.undoes";
 
+    /// <summary>The value of <see cref="Undoes"/> for code that is marked as cleanup. No scope has this name.</summary>
+    public const string Cleanup = "actorcluster.cleanup";
+
+    /// <summary>On an instance's end: its failure is an ordinary outcome, and needs no operator.</summary>
+    public const string Ordinary = "actorcluster.ordinary";
+
     /// <summary>The activity is a step of a scope whose compensation has begun, such as a further attempt of a retry policy.</summary>
     public const string TooLate = "actorcluster.too-late";
 

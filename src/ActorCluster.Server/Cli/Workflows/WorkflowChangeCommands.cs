@@ -33,6 +33,7 @@ internal static class WorkflowChangeCommands
         OneOrMany(new("cancel", "Ends an instance after its compensations") { Reason }, "is canceled", "canceled"),
         OneOrMany(new("terminate", "Ends an instance without compensation") { Reason, Recursive }, "is terminated", "terminated"),
         OneOrMany(new("rewind", "Repeats an instance's failed steps") { Reason }, "is rewound", "rewound"),
+        OneOrMany(new("dismiss", "Ends the warning about a failed instance") { Reason }, "is dismissed", "dismissed"),
         OneOrMany(new("retry", "Starts a new attempt at an activity or at parked work") { TaskId }, "gets a new attempt", "retried"),
         One(new("fail", "Fails an open activity, without a retry") { TaskId, Activity, Reason }, "goes on with the failure"),
         One(new("skip", "Completes an open activity, or gives up parked work") { TaskId, Activity, Result }, "goes on without that work"),

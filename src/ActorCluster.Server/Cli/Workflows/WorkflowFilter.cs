@@ -16,7 +16,7 @@ internal static class WorkflowFilter
         new("--status") { Description = "Only those: pending, running, suspended, completed, failed or terminated" },
         new("--name") { Description = "Only those of this workflow" },
         new("--prefix") { Description = "Only those whose ID begins with this, ordered by ID" },
-        new("--problem") { Description = "Only those with a problem: any, parked, mismatch, unserved, deadlock or retrying" },
+        new("--problem") { Description = "Those with a problem: any, parked, failed, stalled, mismatch, unserved, deadlock or retrying" },
         Activity,
         new("--created-from") { Description = "Only those created since a time, or within a duration such as 2h" },
         new("--created-to") { Description = "Only those created until a time, or at least a duration ago" },

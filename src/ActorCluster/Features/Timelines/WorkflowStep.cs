@@ -98,7 +98,7 @@ internal sealed class WorkflowStep : TimelineStep
         State = workflow.Status.Text(),
         Error = Excerpts.Of(workflow.Failure),
         Note = Excerpts.Join(
-            workflow.Waits is [var wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
+            workflow.Waits is [{ Kind: not WaitKind.Failure } wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
             workflow.AfterCancel is { } steps ? $"after the cancel: {string.Join("; ", steps.Select(step => Excerpts.Of(step)))}" : null),
     };
 
@@ -131,7 +131,7 @@ internal sealed class WorkflowStep : TimelineStep
     /// </summary>
     private static TimelineRepair? RetryOf(Wait wait, bool isOnlyWait) => wait switch
     {
-        { Problem: WaitProblem.Unserved } or { Kind: WaitKind.Cleanup } or { Target: not null } => null,
+        { Problem: WaitProblem.Unserved or WaitProblem.Stalled } or { Kind: WaitKind.Cleanup } or { Target: not null } => null,
         { Problem: WaitProblem.Parked or WaitProblem.Mismatch } => new(RepairAction.Retry),
         { TaskId: not null, Activity: { } activity } when isOnlyWait => new(RepairAction.Retry) { Activity = activity },
         { TaskId: { } task } => new(RepairAction.Retry) { Task = task },

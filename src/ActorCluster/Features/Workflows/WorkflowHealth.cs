@@ -46,6 +46,8 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
     {
         WaitProblem.Parked => _ages.Parked,
         WaitProblem.Mismatch => _ages.Mismatched,
+        WaitProblem.Stalled => _ages.Stalled,
+        WaitProblem.Failed => _ages.Failed,
         WaitProblem.Unserved => _ages.Queues.Count(each => each.IsUnserved),
         WaitProblem.Deadlock => _deadlocked,
         _ => _retrying,
@@ -85,6 +87,18 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         {
             var waiting = PlainText.Count(ages.Mismatched, "workflow instance waits", "workflow instances wait");
             yield return Listed($"{waiting} for code that matches the history, such as a rollback", WaitProblem.Mismatch);
+        }
+
+        if (ages.Stalled > 0)
+        {
+            var stalled = PlainText.Count(ages.Stalled, "workflow instance awaits", "workflow instances await");
+            yield return Listed($"{stalled} a task that is not durable, and cannot go on without a fix", WaitProblem.Stalled);
+        }
+
+        if (ages.Failed > 0)
+        {
+            var failed = PlainText.Count(ages.Failed, "failed workflow instance waits", "failed workflow instances wait");
+            yield return Listed($"{failed} to be rewound, dismissed or purged", WaitProblem.Failed);
         }
 
         if (Older(ages, isUnserved: true, UnservedWarningAfter) is { } unserved)

@@ -17,6 +17,7 @@ internal sealed class WorkflowKinds : IOperationSet
     [
         new HandCodedKind<WorkflowOperation>(LogKind.RaiseInCommit, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.CancelInCommit, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.DismissFailure, WorkflowCoding.Decode, CostOf),
         RetiredWorkflowKinds.Workflow(CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
@@ -32,6 +33,7 @@ internal sealed class WorkflowKinds : IOperationSet
         SuspendWorkflow change => new("workflow.suspend", change.Id) { OperatorReason = change.Reason ?? "" },
         ResumeWorkflow change => new("workflow.resume", change.Id) { OperatorReason = change.Reason ?? "" },
         RewindWorkflow change => new("workflow.rewind", change.Id) { OperatorReason = change.Reason ?? "" },
+        DismissFailure change => new("workflow.dismiss", change.Id) { OperatorReason = change.Reason ?? "" },
         PurgeWorkflow change => new("workflow.purge", change.Id),
         RetryParkedWork change => new(change.Skips ? "workflow.skip" : "workflow.retry", change.Id),
         ResolveWork change => new($"workflow.{Words.Of(change.Action)}", change.Id)
@@ -48,7 +50,7 @@ internal sealed class WorkflowKinds : IOperationSet
         StartWorkflow or StartOrSignal or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },
         RaiseWorkflowEvent => Data,
         TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
-        RetryParkedWork or ResolveWork or ChangeLimit => SteersWork,
+        RetryParkedWork or ResolveWork or ChangeLimit or DismissFailure => SteersWork,
         StageWork or CompleteWork => ContinuesWork,
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         ConnectWithLimits connect => CostOf(new ConnectWorker(connect.Worker)),

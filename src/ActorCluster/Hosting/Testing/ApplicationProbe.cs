@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
@@ -12,6 +13,10 @@ namespace ActorCluster.Hosting.Testing;
 /// <summary>Finds the unfinished work of the application's code in one space: handlers, projections, steps and activities.</summary>
 internal sealed class ApplicationProbe(IReplica replica, QueryService queries, ICanTell sagas, WorkflowSettings workflows)
 {
+    private const int MaxStuckShown = 5;
+
+    private static readonly WaitProblem[] Stuck = [WaitProblem.Parked, WaitProblem.Mismatch, WaitProblem.Stalled];
+
     /// <summary>An actor that is stopping does not answer.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
@@ -28,6 +33,29 @@ internal sealed class ApplicationProbe(IReplica replica, QueryService queries, I
         await SurveyGroupsAsync(survey);
         await SurveySagasAsync(survey);
         await SurveyWorkersAsync(survey);
+        if (survey is { FindsStuck: true, Unfinished.Count: 0 })
+        {
+            survey.Stuck.AddRange(await FindStuckWorkflowsAsync(survey));
+        }
+    }
+
+    /// <summary>Describes the workflow instances that need an operator or other code to go on.</summary>
+    private async Task<IEnumerable<string>> FindStuckWorkflowsAsync(WorkSurvey survey)
+    {
+        var ages = await AskAsync<WorkAges>(survey, new WorkAgesQuery());
+        var isUnserved = survey.ExpectsWorker && ages.Queues.Any(queue => queue.IsUnserved);
+        if (ages.Parked + ages.Mismatched + ages.Stalled == 0 && !isUnserved)
+        {
+            return [];
+        }
+
+        var query = new WorkflowsQuery(MaxStuckShown)
+        {
+            Waits = WaitDepth.ForList,
+            Problems = isUnserved ? [.. Stuck, WaitProblem.Unserved] : Stuck,
+        };
+        var page = await AskAsync<WorkflowPage>(survey, query);
+        return page.Workflows.Select(each => $"workflow instance '{each.Id}' of '{each.Name}' is stuck. It waits for {each.Waits[0].Text}");
     }
 
     private async Task SurveyGroupsAsync(WorkSurvey survey)

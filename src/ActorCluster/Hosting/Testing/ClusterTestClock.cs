@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Hosting.Testing;
 using ActorCluster.Spaces.Replicas;
@@ -21,6 +22,7 @@ public sealed class ClusterTestClock
     private readonly SemaphoreSlim _turn = new(1);
     private readonly HashSet<string> _blocked = [];
     private Dictionary<string, long> _unfinishedSince = [];
+    private bool? _allowsStuck;
 
     internal ClusterTestClock(TestTime time, IServiceProvider services) => (_time, _services) = (time, services);
 
@@ -33,9 +35,34 @@ public sealed class ClusterTestClock
     /// </summary>
     public TimeSpan BlockedAfter { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// Whether a workflow may be stuck when a wait of this clock ends: parked, stalled, without matching code, or without a worker for a
+    /// step. Otherwise that wait throws <see cref="WorkflowStuckException"/>. It is false for a service with the defaults of 0.10.
+    /// </summary>
+    public bool AllowsStuckWorkflows
+    {
+        get => _allowsStuck ?? !NewDefaults.Of(_services).FailsTestsAtStuckWorkflows;
+        set => _allowsStuck = value;
+    }
+
     /// <summary>Waits until sagas, workflows, consumers, webhooks and read models of topics have done all work that is due now.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task SettleAsync(CancellationToken cancellationToken = default) => AdvanceAsync(TimeSpan.Zero, cancellationToken);
+
+    /// <summary>
+    /// As <see cref="SettleAsync(CancellationToken)"/>, and then waits until the application's EF Core projections and aggregate tables
+    /// have every event of the caller's space.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="Client.ActorClusterException">A table cannot get there, for example because a stream is parked.</exception>
+    public async Task SettleTablesAsync(CancellationToken cancellationToken = default)
+    {
+        await SettleAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var tables in _services.GetServices<HostedTables>().DistinctBy(each => each.Context))
+        {
+            await tables.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>
     /// Moves time forward. It stops at each timer, deadline, retry and end of a lease on the way, and waits for the work that follows, so
@@ -44,6 +71,7 @@ public sealed class ClusterTestClock
     /// <param name="time">How far; not negative.</param>
     /// <param name="cancellationToken">Stops at the time reached so far.</param>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
+    /// <exception cref="WorkflowStuckException">See <see cref="AllowsStuckWorkflows"/>.</exception>
     public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
@@ -68,6 +96,11 @@ public sealed class ClusterTestClock
                 _time.Skip(skip);
                 left -= skip;
             }
+
+            if (!AllowsStuckWorkflows)
+            {
+                await SettleAsync(node, cancellationToken, failsAtStuck: true);
+            }
         }
         finally
         {
@@ -77,7 +110,7 @@ public sealed class ClusterTestClock
 
     /// <summary>Needs two quiet surveys in a row, because work can pass to a feature that a survey has already visited.</summary>
     /// <returns>When the node next has work.</returns>
-    private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation)
+    private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation, bool failsAtStuck = false)
     {
         var served = _services.GetService<ServedSpaces>();
         for (var quiet = 0; ;)
@@ -85,8 +118,8 @@ public sealed class ClusterTestClock
             await WakeSpacesAsync(node.Spaces);
             await (served?.RefreshAsync() ?? Task.CompletedTask);
             var jobs = (served?.Runners ?? []).ToLookup(runner => runner.Space);
-            var surveys = await Task.WhenAll(
-                node.Probes.Select(probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], cancellation)));
+            var surveys = await Task.WhenAll(node.Probes.Select(
+                probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], failsAtStuck, cancellation)));
             if (MustWaitFor([.. surveys.SelectMany(survey => survey.UnfinishedInSpace)], node.System.Log))
             {
                 quiet = 0;
@@ -94,7 +127,8 @@ public sealed class ClusterTestClock
             }
             else if (++quiet == 2)
             {
-                return surveys.Min(survey => survey.NextDue);
+                List<string> stuck = [.. surveys.SelectMany(survey => survey.Stuck)];
+                return stuck.Count == 0 ? surveys.Min(survey => survey.NextDue) : throw new WorkflowStuckException(stuck);
             }
         }
     }
@@ -109,7 +143,7 @@ public sealed class ClusterTestClock
         }
     }
 
-    private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, CancellationToken cancellation)
+    private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, bool findsStuck, CancellationToken cancellation)
     {
         var starting = jobs.FindAll(runner => runner.IsWaiting);
         var own = probe.Space is null ? _services.GetService<HostedConsumers>()?.All : null;
@@ -118,6 +152,7 @@ public sealed class ClusterTestClock
         var survey = new WorkSurvey(probe.Space, _time, [.. own ?? [], .. ofSpace], cancellation)
         {
             ExpectsWorker = hasOwnWorker || jobs.Exists(runner => runner.Definition.IsWorker),
+            FindsStuck = findsStuck,
         };
         survey.Unfinished.UnionWith(starting.Select(runner => $"the start of the {runner.Definition.Name}"));
         await probe.RunAsync(survey);

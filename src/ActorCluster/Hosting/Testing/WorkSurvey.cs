@@ -16,6 +16,12 @@ internal sealed class WorkSurvey(string? space, TestTime time, IReadOnlyList<Top
     /// <summary>Whether the host has a workflow worker, whose work would otherwise look as if it waited for another program.</summary>
     public bool ExpectsWorker { get; init; }
 
+    /// <summary>Whether a pass that finds no unfinished work also fills in <see cref="Stuck"/>.</summary>
+    public bool FindsStuck { get; init; }
+
+    /// <summary>Describes the workflow instances that cannot go on.</summary>
+    public List<string> Stuck { get; } = [];
+
     public DateTimeOffset NextDue => DateTimeOffset.FromUnixTimeMilliseconds(_dueUnixMs);
 
     /// <summary>The application's consumers in this space.</summary>

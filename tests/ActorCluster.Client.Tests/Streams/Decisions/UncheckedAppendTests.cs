@@ -16,6 +16,7 @@ public sealed class UncheckedAppendTests : ProductHost
         ["function"] = ("UpdateAsync<Product>", cluster => cluster.CommitAsync(async commit => commit.Publish("cup", new Stocked(1)))),
         ["topic"] = ("topic 'wishes'", cluster => cluster.Topics.PublishAsync("whishes", "cup", new Wished("cup"))),
         ["store"] = ("topic 'products'", cluster => cluster.Streams.Of<Product>("produtcs").UpdateAsync("cup", Product.Add(1))),
+        ["topic as key"] = ("UpdateAsync<Product>", cluster => cluster.Topics.PublishAsync("products", new Stocked(1))),
         ["two loads"] = ("loaded twice", AppendToTwoLoadsAsync),
     };
 
@@ -45,7 +46,6 @@ public sealed class UncheckedAppendTests : ProductHost
         await Cluster.Topics.PublishAllAsync([new("products", [NewEvent.For("cup", new Stocked(10))]) { IsUnchecked = true }]);
         await Cluster.Topics.PublishLaterAsync("cup", new Stocked(100), TimeSpan.FromMinutes(1));
         await Host.Clock.AdvanceAsync(TimeSpan.FromMinutes(2));
-
         Assert.Equal(111, await LeftAsync("cup"));
     }
 

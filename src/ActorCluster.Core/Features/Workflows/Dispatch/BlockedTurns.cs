@@ -20,12 +20,22 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
     /// <summary>Whether <see cref="ContinueWaking"/> has work.</summary>
     public bool IsWaking => totals is { Blocked: > 0, WakeBlockedFrom: not null };
 
-    public void Block(WorkItem lease, string error)
+    /// <summary>Whether the last worker that had a blocked turn has found that its code waits for nothing durable.</summary>
+    public static bool IsStalled(IStoreReader rows, WorkItem turn) =>
+        turn.IsBlocked && rows.Get(WorkflowTables.Blocked, turn.Key.Encode()) is { Length: > 0 };
+
+    public void Block(WorkItem lease, string error, bool isStalled = false)
     {
         var now = context.NowUnixMs;
+        var wasStalled = IsStalled(context.Store, lease);
+        if (!lease.IsBlocked || wasStalled != isStalled)
+        {
+            context.Store.Put(WorkflowTables.Blocked, lease.Key.Encode(), isStalled ? [1] : []);
+            totals.Stalled += (isStalled ? 1 : 0) - (wasStalled ? 1 : 0);
+        }
+
         if (!lease.IsBlocked)
         {
-            context.Store.Put(WorkflowTables.Blocked, lease.Key.Encode(), []);
             totals.WakeBlockedFrom = totals.Blocked++ == 0 ? null : totals.WakeBlockedFrom;
             work.ParkingChanged(lease.Key.Id);
         }

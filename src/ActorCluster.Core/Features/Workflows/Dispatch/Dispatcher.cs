@@ -164,6 +164,7 @@ internal class Dispatcher
         _store.Delete(WorkflowTables.Work, key);
         if (item.IsBlocked)
         {
+            _totals.Stalled -= BlockedTurns.IsStalled(_store, item) ? 1 : 0;
             _store.Delete(WorkflowTables.Blocked, key);
             _totals.Blocked--;
             ParkingChanged(item.Key.Id);

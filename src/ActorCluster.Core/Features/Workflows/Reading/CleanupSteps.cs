@@ -41,7 +41,8 @@ internal sealed class CleanupSteps
             {
                 Take(step, failed);
             }
-            else if (step.IsCanceled || (wasOpen && action.Kind is Kind.ChildStarted or Kind.EntityCalled))
+            else if ((step.IsCanceled && action.Name != WorkflowNames.Stuck)
+                || (wasOpen && (action.Kind is Kind.ChildStarted or Kind.EntityCalled || step.IsDoneActivity)))
             {
                 _interrupted.Add(step);
             }
@@ -58,19 +59,33 @@ internal sealed class CleanupSteps
     /// <summary>Whether the worker has sent <see cref="WorkflowNames.Cleanup"/>.</summary>
     public bool IsMarked { get; }
 
+    /// <summary>The names of the steps that the worker has refused.</summary>
+    public IReadOnlyList<string> Refused => _refused;
+
+    public bool HasTakenAny => _taken.Count > 0;
+
     /// <summary>Describes a step whose last attempt has failed. A failed compensation has been before an operator already.</summary>
-    public string? FirstFailure =>
-        _taken.Find(step => step is { Result.Failure: not null, IsCompensation: false, IsCanceled: false }) is { } step ? Text(step) : null;
+    public string? FirstFailure => _taken
+        .Where(step => step is { Result.Failure: not null, IsCanceled: false } and ({ IsCompensation: false } or { IsMarkedCleanup: true }))
+        .Select(Text).FirstOrDefault();
 
     /// <summary>Whether any step was taken, other than the activities that compensate this scope.</summary>
     public bool ExistBeyond(string scope) => _taken.Exists(step =>
         step.Action is not { Kind: Kind.ActivityScheduled, Name: not WorkflowNames.Commit }
         || !WorkflowTags.IsWithin(scope, step.Action.Tag(WorkflowTags.Undoes)));
 
+    /// <summary>Names the activities and children that have succeeded although they were interrupted, also within children.</summary>
+    public List<string> CompletedDuringCancel()
+    {
+        var late = LateResults.Of(_rows, _instance);
+        var own = _interrupted.Where(step => step.Action.Kind != Kind.EntityCalled && step.HasCompleted(late));
+        return [.. own.Select(step => NameOf(step.Action)), .. late.Values.Where(text => text != "").Order(StringComparer.Ordinal)];
+    }
+
     /// <summary>One sentence for each step.</summary>
     public List<string> Describe()
     {
-        var late = _rows.Payload(_instance.Id, PayloadSlot.LateResults)?.Tags;
+        var late = LateResults.Of(_rows, _instance);
         List<string> lines =
         [
             .. Shown([.. _interrupted.OrderByDescending(HasCompleted)], MaxInterruptedShown, TextOfInterrupted),
@@ -79,7 +94,7 @@ internal sealed class CleanupSteps
         ];
         return _taken.Count > 0 ? lines : [.. lines, _instance.Status.IsEnded() ? "no cleanup ran" : "no cleanup has run yet"];
 
-        bool HasCompleted(Step step) => step.Result is { Failure: null } || late?.ContainsKey($"{step.Action.TaskId}") == true;
+        bool HasCompleted(Step step) => step.HasCompleted(late);
 
         string TextOfInterrupted(Step step) => $"{NameOf(step.Action)} was interrupted{(HasCompleted(step) ? ", but completed" : "")}";
     }
@@ -144,6 +159,13 @@ internal sealed class CleanupSteps
 
         public bool IsCompensation => Action.Tag(WorkflowTags.Undoes) != "";
 
+        public bool IsMarkedCleanup => Action.Tag(WorkflowTags.Undoes) == WorkflowTags.Cleanup;
+
         public bool IsCanceled => Result?.Failure?.Type == WorkflowFailure.CanceledType;
+
+        public bool IsDoneActivity => Action.Name != WorkflowNames.Stuck && Result?.Kind == Kind.ActivityCompleted;
+
+        public bool HasCompleted(IReadOnlyDictionary<string, string> late) =>
+            Result is { Failure: null } || late.ContainsKey(LateResults.KeyOfTask(Action.TaskId));
     }
 }

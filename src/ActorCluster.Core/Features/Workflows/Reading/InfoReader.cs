@@ -34,7 +34,8 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
         return showsCleanup ? info with { AfterCancel = new CleanupSteps(rows, instance).Describe() } : info;
     }
 
-    public List<Wait> WaitsOf(Instance instance) => instance.Status.IsEnded() && !_hasParked ? [] : Waits?.Read(instance) ?? [];
+    public List<Wait> WaitsOf(Instance instance) =>
+        instance.Status is WorkflowStatus.Completed or WorkflowStatus.Terminated && !_hasParked ? [] : Waits?.Read(instance) ?? [];
 
     public WorkflowInfo Describe(Instance instance, List<Wait> waits)
     {

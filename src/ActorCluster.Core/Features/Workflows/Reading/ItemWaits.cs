@@ -33,9 +33,11 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
             _ => WaitKind.Entity,
         };
         var held = item.State == WorkState.Queued && !isUnserved ? TextOfHold(item) : null;
-        return new(kind, held ?? _text.Item(item, worker, isUnserved, failures))
+        var isStalled = item.State != WorkState.Parked && BlockedTurns.IsStalled(rows, item);
+        return new(kind, isStalled ? WaitText.Stalled(item) : held ?? _text.Item(item, worker, isUnserved, failures))
         {
             Problem = item.State == WorkState.Parked ? WaitProblem.Parked
+                : isStalled ? WaitProblem.Stalled
                 : item.IsBlocked ? WaitProblem.Mismatch
                 : isUnserved ? WaitProblem.Unserved
                 : item.Losses + item.Abandons + (failures?.Count ?? 0) >= FailuresOfProblem ? WaitProblem.Retrying

@@ -4,7 +4,11 @@ namespace ActorCluster.Core.Workflows.Reading;
 /// <param name="Action">The last attempt's action.</param>
 /// <param name="Count">How many have failed.</param>
 /// <param name="Last">The last one's failure.</param>
-internal sealed record FailedAttempts(WorkflowEvent Action, int Count, WorkflowFailure? Last);
+internal sealed record FailedAttempts(WorkflowEvent Action, int Count, WorkflowFailure? Last)
+{
+    /// <summary>Whether the last attempt was a commit that only an operator can make succeed.</summary>
+    public bool IsRefusedCommit => Action.Name == WorkflowNames.Commit && Last?.Type is "permission_denied" or "no_space";
+}
 
 /// <summary>
 /// What only a history knows of an instance's waits. The SDKs retry in the workflow's code, so the protocol has no attempts. An action

@@ -13,12 +13,13 @@ internal enum WaitKind
     Event,
     Timer,
     Cleanup,
+    Failure,
 }
 
 /// <summary>Why a wait is unlikely to end without an operator. A later one is more serious.</summary>
 internal enum WaitProblem
 {
-    /// <summary>Several attempts in a row have failed or given no result.</summary>
+    /// <summary>Several attempts in a row have failed or given no result, or a commit was refused for a cause that lasts.</summary>
     Retrying,
 
     /// <summary>A child cannot start, because waiting parents hold all slots of its limit.</summary>
@@ -29,6 +30,12 @@ internal enum WaitProblem
 
     /// <summary>The workers' code does not match the history.</summary>
     Mismatch,
+
+    /// <summary>The code is unfinished, but waits for nothing durable.</summary>
+    Stalled,
+
+    /// <summary>See <see cref="Rows.OpenFailures"/>.</summary>
+    Failed,
     Parked,
 }
 

@@ -16,7 +16,7 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
     /// <summary>The rows that have been read. A large one counts once for each KiB.</summary>
     public long Cost { get; private set; }
 
-    /// <summary>The most serious first. An instance that has ended has only parked work.</summary>
+    /// <summary>The most serious first. An instance that has ended has only parked work, and its open failure.</summary>
     public List<Wait> Read(Instance instance)
     {
         List<Wait> waits =
@@ -25,6 +25,11 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
         if (!instance.Status.IsEnded())
         {
             AddOpen(instance, waits);
+        }
+        else if (OpenFailures.Has(rows, instance))
+        {
+            var text = WaitText.Failure(rows.Payload(instance.Id, PayloadSlot.End)?.Failure);
+            waits.Add(new(WaitKind.Failure, text) { Problem = WaitProblem.Failed, SinceUnixMs = instance.EndedUnixMs });
         }
 
         return [.. waits.OrderByDescending(wait => wait.Problem).ThenBy(wait => wait.Kind).ThenBy(OrderInKind)];
@@ -101,7 +106,7 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
         }
 
         static WaitProblem? ProblemOf(FailedAttempts? failures) =>
-            failures?.Count >= ItemWaits.FailuresOfProblem ? WaitProblem.Retrying : null;
+            failures is { Count: >= ItemWaits.FailuresOfProblem } or { IsRefusedCommit: true } ? WaitProblem.Retrying : null;
     }
 
     private Wait TurnWait(Instance instance, WorkItem turn)

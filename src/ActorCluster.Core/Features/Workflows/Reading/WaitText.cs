@@ -35,8 +35,8 @@ internal sealed class WaitText(bool hidesOthers)
     {
         var kind = failures.Action.Kind == WorkflowEventKind.ChildStarted ? WorkKind.Turn : WorkKind.Activity;
         var work = Work(kind, failures.Action.Name ?? "");
-        return failures.Count == 1
-            ? $"a timer, probably before a retry: {work} has failed with {Error(failures.Last)}"
+        return failures.IsRefusedCommit ? $"a retry of its commit, which was refused with {Error(failures.Last)}"
+            : failures.Count == 1 ? $"a timer, probably before a retry: {work} has failed with {Error(failures.Last)}"
             : $"a retry of {work}, which has failed {(isHistoryCut ? "at least " : "")}{failures.Count} times, "
                 + $"last with {Error(failures.Last)}";
     }
@@ -54,6 +54,10 @@ internal sealed class WaitText(bool hidesOthers)
             _ => FormattableString.Invariant($"{work}, held by its limit of {limit.PerSecondPerKey} a second for {key}"),
         };
     }
+
+    public static string Stalled(WorkItem turn) => $"a worker with a fix: {Cut(turn.LastError)}";
+
+    public static string Failure(WorkflowFailure? failure) => $"an operator to rewind, dismiss or purge it after {Error(failure)}";
 
     public static string Overruns(int count) => count == 0 ? "" : $"; attempts that were given up but still run hold {count} of the slots";
 

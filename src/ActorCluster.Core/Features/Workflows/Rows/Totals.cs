@@ -32,6 +32,8 @@ internal sealed class Totals
             LastTerm = reader.Number();
             LastOperationUnixMs = reader.Number();
         }
+
+        Stalled = reader.IsAtEnd ? 0 : reader.Number();
     }
 
     /// <summary>Executions, leases, places in queues and changes take their numbers from this one sequence.</summary>
@@ -42,6 +44,9 @@ internal sealed class Totals
     public long Queued { get; set; }
 
     public long Blocked { get; set; }
+
+    /// <summary>Those of the blocked turns whose code waits for nothing durable.</summary>
+    public long Stalled { get; set; }
 
     /// <summary>The first ID whose blocked turn a new worker has not been offered yet; null if it has been offered all.</summary>
     public string? WakeBlockedFrom { get; set; }
@@ -72,9 +77,14 @@ internal sealed class Totals
             writer.OptionalText(Blocked > 0 ? WakeBlockedFrom : null);
         }
 
-        if (LastOperationUnixMs > 0)
+        if (LastOperationUnixMs > 0 || Stalled > 0)
         {
             writer.Numbers(LastTerm, LastOperationUnixMs);
+        }
+
+        if (Stalled > 0)
+        {
+            writer.Number(Stalled);
         }
 
         store.Put(WorkflowTables.Totals, [], writer.Written.Span);

@@ -50,13 +50,16 @@ internal static class WorkflowTables
     /// <summary>The keys of parked items.</summary>
     public static readonly Table Parked = new(158);
 
+    /// <summary>See <see cref="OpenFailures"/>.</summary>
+    public static readonly Table Failures = new(163);
+
     /// <summary>ID → <see cref="Entity"/>.</summary>
     public static readonly Table Entities = new(159);
 
     /// <summary>Worker and lease of an activity's earlier attempt, which may still report → the key of the item.</summary>
     public static readonly Table Attempts = new(168);
 
-    /// <summary>The keys of turns that wait for a worker with matching code.</summary>
+    /// <summary>The key of a turn that waits for a worker with other code → one byte if the turn is stalled, and else nothing.</summary>
     public static readonly Table Blocked = new(169);
 
     /// <summary>The ID of an instance, and that of a descendant that has not ended. See <see cref="Rules.Descendants"/>.</summary>

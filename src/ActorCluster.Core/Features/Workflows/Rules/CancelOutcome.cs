@@ -29,6 +29,7 @@ internal class CancelOutcome(WorkflowStore workflows)
             }
         }
 
+        new UncleanCancels(workflows).BeforeEnd(instance);
         workflows.Lifecycle.End(instance, end);
     }
 

@@ -13,8 +13,6 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal class CanceledAttempts(WorkflowStore workflows)
 {
-    private const int MaxLateResults = 100;
-
     private long DeadlineUnixMs => workflows.NowUnixMs + Compensations.WaitMs;
 
     /// <summary>Marks an activity that is about to fail, if one of its attempts may still run.</summary>
@@ -43,15 +41,19 @@ internal class CanceledAttempts(WorkflowStore workflows)
             return;
         }
 
-        var tasks = workflows.Store.Payload(instance.Id, PayloadSlot.LateResults)?.Tags?.ToDictionary() ?? [];
-        if (tasks.Count < MaxLateResults && tasks.TryAdd($"{activity.Key.TaskId}", ""))
+        LateResults.Add(workflows.Store, instance, LateResults.KeyOfTask(activity.Key.TaskId));
+        if (workflows.CancelOutcome.HasProblem(instance))
         {
-            workflows.Store.SetPayload(instance.Id, PayloadSlot.LateResults, new(WorkflowEventKind.ActivityCompleted) { Tags = tasks });
+            return;
         }
 
-        if (activity.UndoAtUnixMs <= workflows.NowUnixMs && !workflows.CancelOutcome.HasProblem(instance) && HasCleanup(instance, activity))
+        if (activity.UndoAtUnixMs <= workflows.NowUnixMs && HasCleanup(instance, activity))
         {
             workflows.CancelOutcome.ListProblem(instance, $"activity '{activity.Name}' has completed only after the cleanup had begun");
+        }
+        else
+        {
+            new UncleanCancels(workflows).AfterEnd(instance, activity.Name);
         }
     }
 

@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
 /// Recognizes the response of code that does not match its instance's history. An SDK reports that as the instance's failure, and still
-/// sends the actions of the changed code with it. None of them may be performed.
+/// sends the actions of the changed code with it. None of them may be performed. Stalled code needs a deployment too, and counts alike.
 /// </summary>
 internal static class ChangedCode
 {
@@ -21,6 +21,9 @@ internal static class ChangedCode
     /// <summary>Whether an SDK reports non-determinism with this failure.</summary>
     public static bool IsMismatch(WorkflowFailure? failure) => failure is not null && Mismatches.Contains(TypeOf(failure));
 
+    public static bool IsStalled(IReadOnlyList<WorkflowEvent> response) =>
+        response.Any(each => each is { Kind: WorkflowEventKind.Ended, Failure.Type: WorkflowNames.Stalled });
+
     /// <summary>What shows that the code has changed; null if nothing does.</summary>
     public static string? ErrorIn(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
     {
@@ -30,7 +33,7 @@ internal static class ChangedCode
         }
 
         var failure = response.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
-        if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(TypeOf(failure))))
+        if (IsMismatch(failure) || IsStalled(response) || (instance.HasHadTurn && MissingCode.Contains(TypeOf(failure))))
         {
             return WaitText.Cut(failure!.Message, MaxErrorLength);
         }

@@ -94,6 +94,11 @@ internal class Lifecycle(WorkflowStore workflows)
             RemoveWaits(instance);
         }
 
+        if (end.Status == WorkflowStatus.Failed && NeedsOperator(instance, end))
+        {
+            OpenFailures.Add(store, instance);
+        }
+
         TellParent(instance, end);
     }
 
@@ -102,8 +107,7 @@ internal class Lifecycle(WorkflowStore workflows)
 
     public void TellParent(Instance child, WorkflowEvent end)
     {
-        if (child.Parent is not { } parent
-            || workflows.Work.Find(new WorkKey(parent.Id, parent.ExecutionId, parent.TaskId)) is not { } wait)
+        if (WaitFor(child) is not { } wait)
         {
             return;
         }
@@ -215,8 +219,17 @@ internal class Lifecycle(WorkflowStore workflows)
         return events.InOrder([.. handedBack.OrderBy(each => each.Kind == WorkflowEventKind.CarriedOver)], unread);
     }
 
+    private WorkItem? WaitFor(Instance child) =>
+        child.Parent is { } parent ? workflows.Work.Find(new WorkKey(parent.Id, parent.ExecutionId, parent.TaskId)) : null;
+
+    /// <summary>A parent that runs gets its child's failure, and either handles it or fails too.</summary>
+    private bool NeedsOperator(Instance failed, WorkflowEvent end) =>
+        !workflows.Context.Earlier.ListsNoFailures && end.Tag(WorkflowTags.Ordinary) == ""
+        && (WaitFor(failed) is not { } wait || workflows.Instances.Find(wait.Key.Id)?.Status.IsEnded() != false);
+
     private void Delete(Instance instance)
     {
+        OpenFailures.Remove(workflows.Store, instance);
         workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
         workflows.Descendants.BeforePurge(instance);
         workflows.Instances.Delete(instance);

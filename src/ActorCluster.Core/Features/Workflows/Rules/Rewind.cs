@@ -124,6 +124,7 @@ internal class Rewind(WorkflowStore workflows, string? reason)
             .FindAll(item => item.Kind == WorkKind.Timer || item.State == WorkState.GivenUp)
             .FindAll(item => plan.Removed.Contains(item.Key.TaskId) || plan.NumberOf(item.Key.TaskId) != item.Key.TaskId)
             .ForEach(workflows.Work.Remove);
+        OpenFailures.Remove(Store, instance);
         instance.Status = WorkflowStatus.Running;
         instance.EndedUnixMs = 0;
         instance.NeedsSlot = instance.HasFlowControl && !instance.HoldsSlot;

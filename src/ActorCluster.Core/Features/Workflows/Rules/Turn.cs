@@ -105,7 +105,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         }
         else if (error is not null)
         {
-            workflows.Blocked.Block(lease, error);
+            workflows.Blocked.Block(lease, error, ChangedCode.IsStalled(response));
         }
 
         return error is null;

@@ -85,6 +85,7 @@ internal static class WorkerActions
             Status = WorkflowStatus.Failed,
             Data = end.Result,
             Failure = ProtocolValues.ToCore(end.FailureDetails),
+            Tags = end.Tags.ContainsKey(WorkflowTags.Ordinary) ? new Dictionary<string, string> { [WorkflowTags.Ordinary] = "true" } : null,
         },
         P.OrchestrationStatus.Terminated or P.OrchestrationStatus.Canceled =>
             new(Kind.Ended) { Status = WorkflowStatus.Terminated, Data = end.Result },

@@ -15,6 +15,7 @@ internal enum BulkChange
     Rewind,
     Cancel,
     Terminate,
+    Dismiss,
 }
 
 /// <summary>The changes that read before they write: those of open activities, and those of many instances.</summary>
@@ -113,10 +114,10 @@ internal sealed class WorkflowChanges(WorkflowService service)
     private static WorkflowsQuery QueryOf(WorkflowsQuery filter, BulkChange change) => filter with
     {
         Statuses = filter.Statuses != WorkflowStatuses.All ? filter.Statuses
-            : change == BulkChange.Rewind ? WorkflowStatuses.Failed
+            : change is BulkChange.Rewind or BulkChange.Dismiss ? WorkflowStatuses.Failed
             : change == BulkChange.Retry && filter.Problems is not null ? WorkflowStatuses.All
             : WorkflowStatuses.All & ~WorkflowStatuses.Ended,
-        Waits = change == BulkChange.Retry || filter.FiltersByWaits ? WaitDepth.ForChange : null,
+        Waits = change is BulkChange.Retry or BulkChange.Dismiss || filter.FiltersByWaits ? WaitDepth.ForChange : null,
         WithRewindObstacles = change == BulkChange.Rewind,
     };
 
@@ -125,6 +126,8 @@ internal sealed class WorkflowChanges(WorkflowService service)
         {
             BulkChange.Retry => RetriesOf(instance, query),
             BulkChange.Rewind when instance.RewindObstacle is null => [new RewindWorkflow(instance.Id, TextOf(context, "reason"))],
+            BulkChange.Dismiss when instance.Waits.Any(wait => wait.Kind == WaitKind.Failure) =>
+                [new DismissFailure(instance.Id, TextOf(context, "reason"))],
             BulkChange.Cancel when !instance.Status.IsEnded() && !instance.IsCanceling =>
                 [new CancelWorkflow(instance.Id, TextOf(context, "reason"))],
             BulkChange.Terminate when !instance.Status.IsEnded() => [TerminationOf(instance.Id, context)],
@@ -151,6 +154,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
     {
         BulkChange.Retry => "has no parked, failing or mismatched work that waits",
         BulkChange.Rewind => instance.RewindObstacle!,
+        BulkChange.Dismiss => "has no failure that needs an operator",
         _ => instance.IsCanceling ? "is canceled already" : $"has ended as {instance.Status.Text()}",
     };
 
@@ -168,7 +172,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
 
         // A timer after a failure need not be a retry. Only its task or name, or several failures in a row, make it one.
         open.RemoveAll(wait => wait is { Kind: WaitKind.Retry, Problem: null });
-        var blocking = open.FindAll(wait => wait.Problem is WaitProblem.Parked or WaitProblem.Mismatch);
+        var blocking = open.FindAll(wait => wait.Problem is WaitProblem.Parked or WaitProblem.Mismatch or WaitProblem.Stalled);
         return blocking.Count > 0 ? blocking
             : open.Count <= 1 ? open
             : throw Refusal(RejectionReason.Conflict, $"has several open activities: choose by task or by activity{Listed(open)}");

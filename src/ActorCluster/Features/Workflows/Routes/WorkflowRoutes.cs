@@ -53,6 +53,7 @@ internal static class WorkflowRoutes
         DeclareChange("suspend", "Suspends an instance", (id, reason) => new SuspendWorkflow(id, reason));
         DeclareChange("resume", "Lets a suspended instance go on", (id, reason) => new ResumeWorkflow(id, reason));
         DeclareChange("rewind", "Repeats an instance's failed steps", (id, reason) => new RewindWorkflow(id, reason));
+        DeclareChange("dismiss", "Ends the problem of a failed instance", (id, reason) => new DismissFailure(id, reason));
         DeclareChange("cancel", "Ends an instance after its compensations", (id, reason) => new CancelWorkflow(id, reason));
         web.Strict("POST", $"{One}/terminate", api => api.Changing(WorkflowChanges.TerminationOf), Writes, Audited.As("workflow.terminate"),
             new("terminateWorkflow", "Ends an instance without compensation", typeof(WorkflowChangeReply))
@@ -134,6 +135,7 @@ internal static class WorkflowRoutes
         ];
         DeclareBulk(BulkChange.Retry, "Retries the stuck work of", query);
         DeclareBulk(BulkChange.Rewind, "Rewinds", [.. query, "reason"]);
+        DeclareBulk(BulkChange.Dismiss, "Dismisses the failures of", [.. query, "reason"]);
         DeclareBulk(BulkChange.Cancel, "Cancels", [.. query, "reason"]);
         DeclareBulk(BulkChange.Terminate, "Terminates", [.. query, "reason", Recursive]);
 

@@ -87,7 +87,7 @@ internal sealed class WorkflowsApi(IReplica replica, WorkflowService service)
     public Task ExportAsync(HttpContext context) => ReadHistoryAsync(context, (page, next) =>
     {
         var events = HistoryEvents.ForWorker(page.Events, new() { InstanceId = IdOf(context), ExecutionId = page.ExecutionId });
-        return new ExportPage([.. events.Select(JsonOf)], page.IsRewinding, next);
+        return new ExportPage([.. events.Select(JsonOf)], page.IsRewinding, next, page.Defaults);
     });
 
     public Task ListEntitiesAsync(HttpContext context)

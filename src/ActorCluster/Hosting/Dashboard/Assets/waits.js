@@ -7,7 +7,7 @@ import { duration, number, shorten, time, visible } from './format.js';
 import { instanceLink } from './links.js';
 import { badge, field, folded, table } from './parts.js';
 
-export const problems = { parked: 'bad', mismatch: 'bad', unserved: 'warn', deadlock: 'bad', retrying: 'warn' };
+export const problems = { parked: 'bad', failed: 'bad', stalled: 'bad', mismatch: 'bad', unserved: 'warn', deadlock: 'bad', retrying: 'warn' };
 
 export const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
 
@@ -29,6 +29,13 @@ const skipButton = id => confirmed('Skip', {
   effect: 'A stuck compensation or a failed cleanup counts as done, so do that by hand first. An activity or an entity operation fails.',
   done: `${id} goes on.`,
 }, () => change(id, 'skip'));
+
+const dismissButton = id => confirmed('Dismiss', {
+  question: `Dismiss the failure of ${id}?`,
+  effect: 'The instance stays failed, and causes no more warnings.',
+  input: field('Reason', 'reason'),
+  done: `${id} is dismissed.`,
+}, ({ reason }) => change(id, 'dismiss', { reason }));
 
 const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind !== 'turn' && skipButton(id)];
 
@@ -58,6 +65,9 @@ function activityButtons(id, { taskId: task, activity, problem }, waits) {
 function buttonsOf(id, wait, waits) {
   if (Number.isInteger(wait.taskId) && wait.activity !== 'actorcluster.stuck') {
     return activityButtons(id, wait, waits);
+  }
+  if (wait.problem === 'failed') {
+    return dismissButton(id);
   }
   // A wait for an entity has that entity's problem, whose page has the buttons.
   return !wait.target && (wait.problem === 'parked' ? parkedButtons(id, wait.kind) : wait.problem === 'mismatch' && retryButton(id));

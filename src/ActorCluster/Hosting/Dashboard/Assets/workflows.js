@@ -18,6 +18,7 @@ const maxRequests = 10;
 const bulkEffects = {
   Retry: 'Their parked, failing and mismatched work gets a new attempt; with an activity in the filter, also its running attempts.',
   Rewind: 'What made them fail runs again.',
+  Dismiss: 'They stay failed, and cause no more warnings.',
   Cancel: 'Their compensations run, and then they end. So do their children.',
   Terminate: 'They end at once. No compensation runs, and their children go on.',
 };
@@ -58,7 +59,8 @@ function bulkButton(verb, filter) {
 }
 
 function bulkButtons(filter) {
-  const verbs = { failed: ['Rewind'], completed: [], terminated: [] }[filter.status] ?? ['Retry', 'Cancel', 'Terminate'];
+  const verbs = { failed: ['Rewind', 'Dismiss'], completed: [], terminated: [] }[filter.problem === 'failed' ? 'failed' : filter.status]
+    ?? ['Retry', 'Cancel', 'Terminate'];
   return Object.values(filter).some(Boolean) && verbs.map(verb => bulkButton(verb, filter));
 }
 

@@ -1,0 +1,90 @@
+using ActorCluster.Client;
+using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Worker;
+using Microsoft.Extensions.Options;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Failures;
+
+/// <summary>Looks at each response before the cluster gets it. It logs failures, and tells the cluster how serious they are.</summary>
+internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes)
+{
+    private const string StalledError = "actorcluster.stalled";
+    private const string OrdinaryTag = "actorcluster.ordinary";
+
+    public void Review(RunningActivity? activity, P.ActivityResponse response)
+    {
+        if (response.FailureDetails is { } failure && activity is { Cancellation.IsCancellationRequested: false }
+            && !outcomes.Value.Include(activity.Thrown))
+        {
+            log.StepFailed(response.InstanceId, activity.Name, activity.Thrown, failure.ErrorMessage);
+        }
+    }
+
+    public void Review(RunningTurn turn, P.OrchestratorResponse response)
+    {
+        ReviewFailuresOfCluster(turn);
+        var end = response.Actions.Select(action => action.CompleteOrchestration).FirstOrDefault(each => each is not null);
+        var bringsProgress = end is not null || response.Actions.Any(action => action.ScheduleTask is not null);
+        if (turn.Watch?.FindStall(bringsProgress) is { } cause)
+        {
+            log.Stalled(turn, cause);
+            ReplaceWithStall(response, cause);
+            return;
+        }
+
+        if (!bringsProgress && turn is { IsCanceled: false, Watch.HasLeftTimer: true })
+        {
+            log.TimerLeft(turn);
+        }
+
+        ReviewEnd(turn, end);
+    }
+
+    /// <summary>The cluster drops this turn, and offers it to each worker that connects.</summary>
+    private static void ReplaceWithStall(P.OrchestratorResponse response, string cause)
+    {
+        var failure = new P.TaskFailureDetails { ErrorType = StalledError, ErrorMessage = cause };
+        response.Actions.Clear();
+        response.Actions.Add(new P.OrchestratorAction
+        {
+            CompleteOrchestration = new() { OrchestrationStatus = P.OrchestrationStatus.Failed, FailureDetails = failure },
+        });
+#pragma warning disable CS0612 // The node refuses the further chunks of a response that is complete.
+        response.IsPartial = false;
+#pragma warning restore CS0612
+    }
+
+    /// <summary>A timeout and a refused commit throw in no activity, so only the next turn shows them.</summary>
+    private void ReviewFailuresOfCluster(RunningTurn turn)
+    {
+        foreach (var failed in turn.Request.NewEvents.Select(each => each.TaskFailed))
+        {
+            if (failed?.FailureDetails is { StackTrace: null or "" } failure
+                && failure.ErrorType is "System.TimeoutException" or ErrorCodes.PermissionDenied or ErrorCodes.NoSpace)
+            {
+                var call = turn.Request.PastEvents.LastOrDefault(each => each.EventId == failed.TaskScheduledId)?.TaskScheduled;
+                log.StepFailed(turn.InstanceId, call?.Name ?? "activity", thrown: null, failure.ErrorMessage);
+            }
+        }
+    }
+
+    /// <summary>The SDK reports no end while a step is open, so an exception is logged when it is thrown, too.</summary>
+    private void ReviewEnd(RunningTurn turn, P.CompleteOrchestrationAction? end)
+    {
+        var failure = end?.OrchestrationStatus == P.OrchestrationStatus.Failed ? end.FailureDetails : null;
+        var thrown = turn.Thrown?.Exception;
+        if (failure?.ErrorType.EndsWith("NonDeterministicOrchestrationException", StringComparison.Ordinal) == true)
+        {
+            log.Stalled(turn, $"its history does not match this code: {failure.ErrorMessage}");
+        }
+        else if (outcomes.Value.Include(thrown))
+        {
+            end?.Tags[OrdinaryTag] = "true";
+        }
+        else if ((failure is not null || turn.Thrown is { IsNew: true }) && !CancelExceptions.IsCancel(thrown))
+        {
+            log.InstanceFailed(turn, thrown, thrown?.Message ?? failure!.ErrorMessage);
+        }
+    }
+}

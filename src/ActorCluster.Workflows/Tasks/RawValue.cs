@@ -1,0 +1,4 @@
+namespace ActorCluster.Workflows.Tasks;
+
+/// <summary>The worker's converter leaves a value of this type as it is, so that a runner can convert it later.</summary>
+internal sealed record RawValue(string? Text);

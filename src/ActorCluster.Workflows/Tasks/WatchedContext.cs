@@ -1,0 +1,61 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Entities;
+
+namespace ActorCluster.Workflows.Tasks;
+
+/// <summary>The context of an instance with the new defaults. It shows each wait to a <see cref="TurnWatch"/>.</summary>
+internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch watch, SignalReader signals) : ForwardingContext(inner)
+{
+    public TurnWatch Watch => watch;
+
+    public override TaskOrchestrationEntityFeature Entities => field ??= new WatchedEntities(Inner.Entities, watch);
+
+    public override Task<T> CallActivityAsync<T>(TaskName name, object? input = null, TaskOptions? options = null) =>
+        watch.Begin(() => Inner.CallActivityAsync<T>(name, input, options));
+
+    public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
+        watch.Begin(() => Inner.CallSubOrchestratorAsync<T>(orchestratorName, input, options));
+
+    public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) =>
+        watch.Begin(() => Inner.CreateTimer(fireAt, cancellationToken), isTimer: true);
+
+    public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default)
+    {
+        if (OrchestratorState.CancelEvent.Equals(eventName, StringComparison.OrdinalIgnoreCase))
+        {
+            return watch.Begin(() => Inner.WaitForExternalEvent<T>(eventName, cancellationToken));
+        }
+
+        return watch.Begin(() => signals.ReadAsync<T>(eventName, cancellationToken));
+    }
+
+    public override void SendEvent(string instanceId, string eventName, object payload)
+    {
+        if (watch.Admit())
+        {
+            Inner.SendEvent(instanceId, eventName, payload);
+        }
+    }
+
+    private sealed class WatchedEntities(TaskOrchestrationEntityFeature inner, TurnWatch watch) : TaskOrchestrationEntityFeature
+    {
+        public override Task<T> CallEntityAsync<T>(
+            EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
+            watch.Begin(() => inner.CallEntityAsync<T>(id, operationName, input, options));
+
+        public override Task CallEntityAsync(
+            EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
+            watch.Begin(() => inner.CallEntityAsync(id, operationName, input, options), isTimer: false);
+
+        public override Task SignalEntityAsync(
+            EntityInstanceId id, string operationName, object? input = null, SignalEntityOptions? options = null) =>
+            watch.Begin(() => inner.SignalEntityAsync(id, operationName, input, options), isTimer: false);
+
+        public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>
+            watch.Begin(() => inner.LockEntitiesAsync(entityIds));
+
+        public override bool InCriticalSection([NotNullWhen(true)] out IReadOnlyList<EntityInstanceId>? entityIds) =>
+            inner.InCriticalSection(out entityIds);
+    }
+}

@@ -1,0 +1,74 @@
+using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Legacy.Canceling;
+using ActorCluster.Workflows.Worker;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
+using Microsoft.Extensions.Options;
+
+namespace ActorCluster.Workflows.Tasks;
+
+/// <summary>
+/// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to two contexts of ours:
+/// <code>
+/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → the SDK's context
+/// </code>
+/// </summary>
+internal sealed class WorkflowRuns(
+    string worker, RunningTurns turns, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
+    IOptionsMonitor<CancelExceptions> exceptions)
+{
+    /// <summary>The converter that the SDK uses.</summary>
+    public DataConverter Values => options.Get(worker).DataConverter;
+
+    public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
+
+    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input)
+    {
+        if (turns.Find(sdk) is not { } turn)
+        {
+            return await code.RunAsync(sdk, input);
+        }
+
+        var run = turn.IsCanceled ? CanceledRunOf(turn, sdk) : null;
+        var context = run is null ? sdk : new CancelableContext(sdk, run);
+        if (turn.HasNewDefaults)
+        {
+            turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn));
+            context = new WatchedContext(context, turn.Watch, new(context, Values, turn.Request));
+        }
+
+        try
+        {
+            return await (run is null ? code.RunAsync(context, input) : run.RunAsync(() => code.RunAsync(context, input)));
+        }
+        catch (Exception failure)
+        {
+            turn.Thrown = new(failure, IsNew: !sdk.IsReplaying);
+            throw;
+        }
+        finally
+        {
+            turn.Watch?.NoteEndOfCode();
+        }
+    }
+
+    private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
+    {
+        if (EarlierCanceledRun.StepsOf(turn.Request) is { } steps)
+        {
+            return new EarlierCanceledRun(sdk, steps);
+        }
+
+        return turn.HasNewDefaults ? new CleanupOnlyRun(sdk, exceptions.Get(worker)) : new CanceledRun(sdk, exceptions.Get(worker));
+    }
+
+    private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator
+    {
+        public Type InputType => code.InputType;
+
+        public Type OutputType => code.OutputType;
+
+        public Task<object?> RunAsync(TaskOrchestrationContext context, object? input) => runs.RunAsync(code, context, input);
+    }
+}

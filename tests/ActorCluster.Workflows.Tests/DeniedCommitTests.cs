@@ -1,0 +1,71 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Hosting;
+using ActorCluster.Tests.Harness;
+using ActorCluster.Workflows;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+public sealed class DeniedCommitTests
+{
+    private static readonly RolePermission Receipts = new(PermittedAccess.ReadWrite, "+topics/receipts");
+
+    [Theory]
+    [InlineData("commit")]
+    [InlineData("last commit")]
+    [InlineData("decision")]
+    public async Task A_charged_order_is_paid_when_a_missing_permission_is_back(string way)
+    {
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");
+        await using var listener = await ClientListener.StartAsync(cluster.Nodes[0]);
+        var address = $"{cluster.Nodes[0].Settings.Self.Client}";
+        await AddUsersAsync(address);
+        using var root = new ActorClusterClient(new ActorClusterClientOptions { Endpoints = address, User = "root", Password = "pw" });
+        var log = new RecordedLog();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<ILoggerProvider>(log).AddActorClusterClient($"Endpoints={address};User=shop;Password=pw");
+        builder.Services.AddActorClusterService("shop", ReleaseDefaults.V0_10)
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => way switch
+            {
+                "commit" => context.CommitAsync(Pay(new())),
+                "last commit" => context.CommitLastAsync(Pay(new())),
+                _ => context.CommitAsync("pay", commit => Task.FromResult(Pay(commit)) as Task),
+            }));
+        using var service = builder.Build();
+        await service.StartAsync();
+        var client = service.Services.GetRequiredService<DurableTaskClient>();
+
+        var id = await client.ScheduleNewOrchestrationInstanceAsync("flow");
+        await log.WaitForAsync($"of workflow instance {id} has failed");
+        await Eventually.HoldsAsync(
+            "it is a problem", () => cluster.Nodes[0].Replica.WorkflowHealth.CountOf(WaitProblem.Retrying) == 1);
+        await root.Auth.GrantPermissionAsync("shop", Receipts);
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await client.WaitForInstanceCompletionAsync(id)).RuntimeStatus);
+        Assert.Equal(1, (await root.Topics.GetAsync("receipts"))?.LastOffset);
+        await service.StopAsync();
+
+        static AtomicCommit Pay(AtomicCommit commit) => commit.Publish("1", new Paid());
+    }
+
+    private static async Task AddUsersAsync(string address)
+    {
+        using var open = new ActorClusterClient(address);
+        await open.Auth.AddUserAsync("root", "pw");
+        await open.Auth.AddUserAsync("shop", "pw");
+        await open.Auth.AddRoleAsync("shop");
+        await open.Auth.GrantRoleAsync("shop", "shop");
+        await open.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "+workflows/"));
+        await open.Auth.EnableAsync();
+    }
+
+    [Topic("receipts")]
+    private sealed record Paid;
+}
