@@ -1,5 +1,3 @@
-using ActorCluster.Core.Tests.Architecture;
-
 extern alias Template;
 
 using System.Collections.Concurrent;
@@ -7,6 +5,7 @@ using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Core.Tests.Architecture;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Tests.Docs;
@@ -75,10 +74,11 @@ public sealed class TemplateMistakeTests : IDisposable
     [Fact]
     public async Task A_missing_aggregate_is_named_with_its_registration()
     {
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => ActorClusterTestHost.StartAsync(services => services.AddConsumer<Reporter>("reports")));
+        var log = new RecordedLog();
+        await using var host = await ActorClusterTestHost.StartAsync(services =>
+            services.AddSingleton<ILoggerProvider>(log).AddConsumer<Reporter>("reports"));
 
-        Assert.Contains("add IAggregateStore<Order> with AddAggregate<Order>()", error.Message);
+        await log.WaitForAsync("add IAggregateStore<Order> with AddAggregate<Order>()");
     }
 
     [Fact]
