@@ -61,13 +61,18 @@ public static class FlowControl
         ArgumentNullException.ThrowIfNull(worker);
         ArgumentException.ThrowIfNullOrEmpty(name);
         Check(limit);
+        return Declare(worker, all => ofKind(all)[name] = limit);
+    }
+
+    internal static IDurableTaskWorkerBuilder Declare(IDurableTaskWorkerBuilder worker, Action<DeclaredLimits> add)
+    {
         if (!worker.Services.Any(service => service.ServiceType == typeof(HeldWork)))
         {
-            throw new InvalidOperationException("only the worker of AddWorkflows can declare limits in this way");
+            throw new InvalidOperationException("only the worker of AddWorkflows can declare limits and breakers in this way");
         }
 
         worker.Services.AddOptions<DeclaredLimits>(worker.Name)
-            .Configure(all => ofKind(all)[name] = limit)
+            .Configure(add)
             .PostConfigure<IOptionsMonitor<DurableTaskRegistry>>((all, tasks) => all.CheckNames(tasks.Get(worker.Name)))
             .ValidateOnStart();
         return worker;

@@ -20,6 +20,9 @@ internal static class WorkerProtocol
     /// <summary>On <c>GetWorkItems</c>: the limits that the worker declares, as JSON.</summary>
     public const string LimitsHeader = "actorcluster-limits";
 
+    /// <summary>On <c>GetWorkItems</c>: a JSON object with a <see cref="BreakerDeclaration"/> for each guarded activity.</summary>
+    public const string BreakersHeader = "actorcluster-breakers";
+
     /// <summary>On <c>GetWorkItems</c>: the <see cref="Messages.WorkerIdentity"/> of a named service's worker, as JSON.</summary>
     public const string ServiceHeader = "actorcluster-service";
 

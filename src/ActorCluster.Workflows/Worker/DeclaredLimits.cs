@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Client.Wire;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Worker;
 
-/// <summary>The limits that a worker declares each time it connects, by name.</summary>
+/// <summary>The limits and breakers that a worker declares each time it connects, by name.</summary>
 internal sealed class DeclaredLimits
 {
     /// <summary>The default encoder writes only ASCII, as a header needs.</summary>
@@ -15,6 +16,13 @@ internal sealed class DeclaredLimits
 
     public Dictionary<string, FlowLimit> Workflows { get; } = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>They have a header of their own, which a node of an earlier release ignores.</summary>
+    [JsonIgnore]
+    public Dictionary<string, BreakerDeclaration> Breakers { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Null if there are none.</summary>
+    public string? ToBreakersHeader() => Breakers.Count == 0 ? null : JsonSerializer.Serialize(Breakers, Compact);
+
     /// <summary>Null if there are none.</summary>
     public string? ToHeader() => Activities.Count + Workflows.Count == 0 ? null : JsonSerializer.Serialize(this, Compact);
 
@@ -23,7 +31,7 @@ internal sealed class DeclaredLimits
     {
         List<string> unknown =
         [
-            .. Activities.Keys.Except(tasks.GetActivities().Select(each => each.Key.Name), Activities.Comparer),
+            .. Activities.Keys.Concat(Breakers.Keys).Except(tasks.GetActivities().Select(each => each.Key.Name), Activities.Comparer),
             .. Workflows.Keys.Except(tasks.GetOrchestrators().Select(each => each.Key.Name), Workflows.Comparer),
         ];
         if (unknown.Count > 0)

@@ -56,6 +56,11 @@ internal sealed class WorkerInterceptor(
             headers.Add(WorkerProtocol.LimitsHeader, declared);
         }
 
+        if (Limits.ToBreakersHeader() is { } breakers)
+        {
+            headers.Add(WorkerProtocol.BreakersHeader, breakers);
+        }
+
         if (Connection.Identity is { } identity)
         {
             // The default encoder writes only ASCII, as a header needs.

@@ -120,6 +120,11 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
                 break;
             case WorkKind.Activity when Refusal is null
                 && response is [{ Kind: WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed } result]:
+                if (lease.State == WorkState.Leased && lease.Token == Token)
+                {
+                    workflows.Work.Circuits.Count(lease, result.Failure, workflows.Instances);
+                }
+
                 if (NextTurn?.Fits(workflows, Token) == true)
                 {
                     NextTurn.Record(workflows, lease, result);

@@ -5,7 +5,7 @@ using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>The oldest work of each name, queued and running. It leaves out work that only a limit holds.</summary>
+/// <summary>The oldest work of each name, queued and running. It leaves out work that only a limit or a breaker holds.</summary>
 internal sealed record WorkAgesQuery : RuleQuery
 {
     /// <summary>Clients choose the names, and each one becomes a series of a metric.</summary>
@@ -17,7 +17,7 @@ internal sealed record WorkAgesQuery : RuleQuery
         var unserved = workflows.Work.Unserved.ToHashSet();
         var limits = workflows.Work.Limits;
         var paused = workflows.Work.Firsts.Select(limits.Find).Where(limit => limit is { IsPaused: true }).Distinct();
-        var queues = workflows.Work.Firsts.Where(item => unserved.Contains(QueueName.Of(item)) || limits.HoldOf(item) is null)
+        var queues = workflows.Work.Firsts.Where(item => unserved.Contains(QueueName.Of(item)) || !IsHeld(item))
             .GroupBy(item => QueueName.Of(item).Plain)
             .Select(firsts => new QueueAge(
                 firsts.Key,
@@ -37,6 +37,8 @@ internal sealed record WorkAgesQuery : RuleQuery
         };
         var overrun = workflows.Work.Overruns.All.Where(FillsLimit).MinBy(each => each.SinceUnixMs);
         return (ages with { Paused = paused.Count(), OldestOverrun = overrun }, null);
+
+        bool IsHeld(WorkItem item) => limits.HoldOf(item) is not null || workflows.Work.Circuits.Holds(QueueName.Of(item));
 
         bool FillsLimit(Overrun attempt) =>
             limits.Find(WorkKind.Activity, attempt.Name)?.HoldOf(context.Store, attempt.Key, context.NowUnixMs)

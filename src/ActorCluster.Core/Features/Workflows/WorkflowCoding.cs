@@ -1,5 +1,6 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
@@ -60,6 +61,8 @@ internal static class WorkflowCoding
         Codec.Of<ConnectWithLimits>(ConnectWithLimits.Write, ConnectWithLimits.Read),
         Codec.Of<ExpireClaims>(ExpireClaims.Write, ExpireClaims.Read),
         About<DismissFailure>(dismiss => (dismiss.Id, dismiss.Reason, false), (id, reason, _) => new(id, reason)),
+        Codec.Of<ConnectWithBreakers>(ConnectWithBreakers.Write, ConnectWithBreakers.Read),
+        Codec.Of<MoveCircuit>(MoveCircuit.Write, MoveCircuit.Read),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -68,6 +71,7 @@ internal static class WorkflowCoding
     public static int KindOf(WorkflowOperation operation) => operation switch
     {
         ConnectWorker { Worker.Defaults: not 0 } or ConnectWithLimits { Worker.Defaults: not 0 } => LogKind.WorkerDefaults,
+        ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
         CancelWorkflow { IsInCommit: true } => LogKind.CancelInCommit,

@@ -94,6 +94,7 @@ internal sealed record WorkflowEvent(WorkflowEventKind Kind)
 internal sealed record WorkflowFailure(string Type, string Message)
 {
     public const string CanceledType = "Canceled";
+    public const string BreakerOpenType = "actorcluster.breaker-open";
     public const string LimitType = "LimitExceeded";
     public const string TakenIdType = "AlreadyExists";
     public const string OversizedChildType = "InputTooLarge";

@@ -13,7 +13,7 @@ namespace ActorCluster.Core.Workflows;
 /// <item><term>103</term>The clock fires no timer before its time.</item>
 /// <item><term>104</term>An instance with events in its inbox has a turn, unless it is suspended or has ended.</item>
 /// <item><term>105</term>An action is performed only under a number that no open item has.</item>
-/// <item><term>106</term>A worker gets only items of its hub, filters and versions, and only within its limits.</item>
+/// <item><term>106</term>A worker gets only items of its hub, filters and versions, and only within its limits and circuits.</item>
 /// <item><term>107</term>An early turn counts only while its instance has no other turn and no unread event.</item>
 /// <item><term>108</term>Work begins only while its limit has room for it, in all and for its key.</item>
 /// </list>

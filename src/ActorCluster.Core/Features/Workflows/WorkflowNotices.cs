@@ -11,3 +11,6 @@ internal sealed record WorkerChanged(long Worker) : WorkflowNotice;
 
 /// <summary>A timer or a worker needs attention at this time.</summary>
 internal sealed record WorkflowsDue(long UnixMs) : WorkflowNotice;
+
+/// <summary>A circuit of one of this node's workers is new or has moved, or has a result that may move it.</summary>
+internal sealed record CircuitsChanged(string Node) : WorkflowNotice;

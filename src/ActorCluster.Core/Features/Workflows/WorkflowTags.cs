@@ -27,6 +27,9 @@ internal static class WorkflowTags
     /// <summary>The activity is a step of a scope whose compensation has begun, such as a further attempt of a retry policy.</summary>
     public const string TooLate = "actorcluster.too-late";
 
+    /// <summary>The activity is a call's first attempt, and fails instead of waiting while its declared breakers are all open.</summary>
+    public const string Fallback = "actorcluster.fallback";
+
     /// <summary>If this commit is its turn's last action and succeeds, the instance completes. The value is its output.</summary>
     public const string Completes = "actorcluster.completes";
 

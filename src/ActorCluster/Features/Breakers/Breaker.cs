@@ -6,22 +6,22 @@ using Akka.Event;
 namespace ActorCluster.Breakers;
 
 /// <summary>
-/// Guards one dependency. Calls run where their callers are, and those that succeed end there. What speaks against the dependency goes to
-/// <see cref="BreakersActor"/>, whose strategy has it counted here; <see cref="Circuit"/> says what that means. Safe for use by many
-/// threads at once.
+/// What callers see of one dependency: the <see cref="Circuit"/> of its actor while there is one, and the counts. Only
+/// <see cref="BreakersActor"/> opens it and begins its probes. Thread-safe.
 /// </summary>
 internal sealed class Breaker
 {
-    private const int MaxReason = 200;
-
     private readonly Lock _gate = new();
-    private readonly string _dependency;
-    private readonly BreakerRule _rule;
     private readonly ActorSystem _system;
     private readonly IActorRef _supervisor;
     private readonly TimeProvider _time;
-    private readonly CallDeadlines _deadlines;
-    private readonly Circuit _circuit;
+    private volatile Circuit? _circuit;
+    private bool _isIsolated;
+    private bool _isRetired;
+    private TimeSpan _backoff;
+    private TimeSpan _restartAt;
+    private int _active;
+    private long _openings;
     private long _succeeded;
     private long _failed;
     private long _slow;
@@ -30,245 +30,287 @@ internal sealed class Breaker
 
     public Breaker(string dependency, BreakerRule rule, ActorSystem system, IActorRef supervisor)
     {
-        (_dependency, _rule, _system, _supervisor) = (dependency, rule, system, supervisor);
+        Dependency = dependency;
+        Rule = rule;
+        _system = system;
+        _supervisor = supervisor;
         _time = TimeSetup.TimeOf(system);
-        _deadlines = new CallDeadlines(rule.CallTimeout, _time);
-        _circuit = new Circuit(rule);
+        Calls = new(this, _time);
+        Replace(new(this));
     }
 
-    private TimeSpan Now => TimeSpan.FromTicks(_time.GetTimestamp());
+    public string Dependency { get; }
 
-    /// <summary>Makes a call, or refuses it.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="isLimited">The time limit ends it; otherwise it ends by itself.</param>
-    /// <param name="caller">Cancelled when the caller gives up.</param>
-    public async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call, bool isLimited, CancellationToken caller)
-    {
-        caller.ThrowIfCancellationRequested();
-        var (epoch, began) = Enter();
-        var cancellation = CancellationTokenSource.CreateLinkedTokenSource(caller);
-        var deadline = isLimited ? _deadlines.Watch(cancellation) : null; // Before the call, which may block.
-        Task<T>? made = null;
-        T result;
-        try
-        {
-            made = call(cancellation.Token);
-            if (deadline is { HasPassed: true })
-            {
-                throw new OperationCanceledException(cancellation.Token);
-            }
+    public BreakerRule Rule { get; }
 
-            // Only a call with its own time limit can tell that limit from a caller's cancellation, so it is awaited to its end.
-            result = await (isLimited ? made.WaitAsync(cancellation.Token) : made).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (caller.IsCancellationRequested)
-        {
-            Leave(made, deadline, cancellation);
-            Abandon(epoch);
-            throw;
-        }
-        catch (Exception e) when (e is IRequestRefusal && deadline is not { HasPassed: true })
-        {
-            await AnsweredAsync(epoch, began, deadline, cancellation).ConfigureAwait(false);
-            throw;
-        }
-        catch (Exception e)
-        {
-            Leave(made, deadline, cancellation);
-            var isLate = deadline is { HasPassed: true };
-            var cause = isLate ? new TimeoutException($"'{_dependency}' did not answer within {Seconds(_rule.CallTimeout)} s", e) : e;
-            await SuperviseAsync(new CallFailure(this, epoch, IsFailure: true, IsSlow(began), ReasonOf(cause))).ConfigureAwait(false);
-            if (isLate)
-            {
-                throw cause;
-            }
+    public GuardedCalls Calls { get; }
 
-            throw;
-        }
-
-        await AnsweredAsync(epoch, began, deadline, cancellation).ConfigureAwait(false);
-        return result;
-    }
-
-    /// <summary>For the supervisor's strategy.</summary>
-    public void Count(CallFailure failure) => Change(() =>
-    {
-        _failed += failure.IsFailure ? 1 : 0;
-        _succeeded += failure.IsFailure ? 0 : 1;
-        _slow += failure.IsSlow ? 1 : 0;
-        var openings = _circuit.Openings;
-        _circuit.Failed(failure.Epoch, Now, failure.IsFailure, failure.IsSlow);
-        _reason = _circuit.Openings > openings ? failure.Reason : _reason;
-    });
-
-    /// <summary>Refuses all calls from now on.</summary>
-    public BreakerStatus Isolate() => Change(() =>
-    {
-        _circuit.Isolate();
-        _reason = "isolated by hand";
-    });
+    /// <summary>Null while the dependency has no actor.</summary>
+    public Circuit? Circuit => _circuit;
 
     /// <summary>Whether sagas or web hooks have called through it.</summary>
     public bool IsOfLeader { get; set; }
 
-    /// <summary>Closes it, whatever has opened it.</summary>
-    public BreakerStatus Reset() => Change(() =>
+    /// <summary>Set for a breaker whose calls run elsewhere. It is called when <see cref="Circuit"/> has changed.</summary>
+    public Action? Follower { get; set; }
+
+    /// <summary>The <see cref="CallFailure.Type"/> that has last opened it.</summary>
+    public string? ErrorType { get; private set; }
+
+    public TimeSpan Now => TimeSpan.FromTicks(_time.GetTimestamp());
+
+    /// <summary>A new actor counts as open until its probe begins.</summary>
+    private BreakerState State => _circuit switch
     {
-        _circuit.Close();
-        _reason = null;
-    });
+        null => _isIsolated ? BreakerState.Isolated : BreakerState.Open,
+        { IsOnTrial: false } => BreakerState.Closed,
+        { HasProbe: true } => BreakerState.HalfOpen,
+        _ => BreakerState.Open,
+    };
+
+    /// <summary>When it is worth asking again. While a probe is in flight: after as long as that may take.</summary>
+    private TimeSpan RefusedFor => State switch
+    {
+        BreakerState.Open when _circuit is null => TimeSpan.FromTicks(Math.Max(0, (_restartAt - Now).Ticks)),
+        BreakerState.HalfOpen => Rule.CallTimeout,
+        BreakerState.Isolated => Rule.ResetAfter,
+        _ => TimeSpan.Zero,
+    };
+
+    public static string Seconds(TimeSpan span) => span.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
+
+    /// <summary>A call at the very end of a back-off can overtake the supervisor's timer. It then waits for the new actor.</summary>
+    public Task RestartIfDueAsync()
+    {
+        if (_circuit is not null)
+        {
+            return Task.CompletedTask;
+        }
+
+        lock (_gate)
+        {
+            if (_circuit is not null || _isIsolated || Now < _restartAt)
+            {
+                return Task.CompletedTask;
+            }
+
+            var over = new BreakersActor.BackoffOver(this, _openings);
+            _supervisor.Tell(over, ActorRefs.NoSender);
+            return Task.WhenAny(over.Handled.Task, _system.WhenTerminated);
+        }
+    }
+
+    /// <summary>Lets a call in. It ends with <see cref="Leave"/>, whether its caller waits for that or not.</summary>
+    /// <exception cref="BreakerOpenException">The call may not be made.</exception>
+    public Circuit Enter()
+    {
+        lock (_gate)
+        {
+            if (_circuit is not { HasProbe: false } circuit || (Rule.MaxConcurrent > 0 && _active >= Rule.MaxConcurrent))
+            {
+                _refused++;
+                throw new BreakerOpenException(Dependency, _time.GetUtcNow() + RefusedFor, State) { Reason = _reason };
+            }
+
+            _active++;
+            NoteProbe(circuit, isInFlight: true);
+            return circuit;
+        }
+    }
+
+    public void Leave()
+    {
+        lock (_gate)
+        {
+            _active--;
+        }
+    }
+
+    /// <summary>Has an effect only on a circuit on trial. After a probe that was given up, the next call is the probe.</summary>
+    public void NoteProbe(Circuit circuit, bool isInFlight)
+    {
+        if (circuit.IsOnTrial)
+        {
+            lock (_gate)
+            {
+                var before = State;
+                circuit.HasProbe = isInFlight;
+                Announce(before);
+            }
+        }
+    }
+
+    public void Succeed(Circuit circuit)
+    {
+        var now = Rule.CountsCalls ? Now : default;
+        lock (_gate)
+        {
+            var before = State;
+            _succeeded++;
+            if (!circuit.IsOnTrial)
+            {
+                circuit.Thresholds.AddSuccess(now);
+            }
+
+            circuit.IsOnTrial = false;
+            circuit.HasProbe = false;
+            Announce(before);
+        }
+    }
+
+    /// <summary>Waits for the supervisor's decision, so that the caller's next call meets its result.</summary>
+    public Task FailAsync(CallFailure failure)
+    {
+        lock (_gate)
+        {
+            _failed += failure.IsFailure ? 1 : 0;
+            _succeeded += failure.IsFailure ? 0 : 1;
+            _slow += failure.IsSlow ? 1 : 0;
+        }
+
+        _supervisor.Tell(failure, ActorRefs.NoSender);
+        return Task.WhenAny(failure.Tolerated.Task, failure.Circuit.Ended.Task, _system.WhenTerminated);
+    }
+
+    /// <summary>For the supervisor's strategy: counts a failure, and returns whether the actor must stop.</summary>
+    public bool IsTooMany(CallFailure failure)
+    {
+        lock (_gate)
+        {
+            var circuit = failure.Circuit;
+            var isTooMany = circuit.IsOnTrial || circuit.Thresholds.AddFailure(Now, failure.IsFailure, failure.IsSlow);
+            circuit.Cause = isTooMany ? failure : null;
+            return isTooMany;
+        }
+    }
+
+    /// <summary>For the supervisor: an actor has stopped. Returns null if it had been replaced, so that no back-off follows.</summary>
+    public (long Opening, TimeSpan Backoff)? Open(Circuit stopped)
+    {
+        lock (_gate)
+        {
+            if (stopped != _circuit || _isRetired)
+            {
+                return null;
+            }
+
+            var before = State;
+            _backoff = Thresholds.BackoffAfter(Rule, stopped.IsOnTrial ? _backoff : null);
+            _restartAt = Now + _backoff;
+            _reason = stopped.Cause?.Reason ?? "its actor was stopped";
+            ErrorType = stopped.Cause?.Type;
+            _openings++;
+            Show(null, before);
+            return (_openings, _backoff);
+        }
+    }
+
+    /// <summary>For the supervisor: returns the circuit of the next actor; null if that opening is no longer the breaker's state.</summary>
+    public Circuit? BeginTrial(long opening)
+    {
+        lock (_gate)
+        {
+            if (_circuit is not null || _isIsolated || _isRetired || opening != _openings)
+            {
+                return null;
+            }
+
+            Show(new(this) { IsOnTrial = true }, State);
+            return _circuit;
+        }
+    }
+
+    /// <summary>Refuses all calls from now on.</summary>
+    public BreakerStatus Isolate() => Override(isIsolated: true, "isolated by hand");
+
+    /// <summary>Closes it, whatever has opened it.</summary>
+    public BreakerStatus Reset() => Override(isIsolated: false, reason: null);
+
+    /// <summary>Stops the actor for good. Calls that still hold the breaker go on as it stands.</summary>
+    public void Retire()
+    {
+        lock (_gate)
+        {
+            _isRetired = true;
+            _supervisor.Tell(new BreakersActor.Replace(this, _circuit, New: null), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>For a breaker whose calls run, and are counted, elsewhere.</summary>
+    public void SetCounts(int active, long succeeded, long failed)
+    {
+        lock (_gate)
+        {
+            _active = active;
+            _succeeded = succeeded;
+            _failed = failed;
+        }
+    }
 
     public BreakerStatus Status()
     {
         lock (_gate)
         {
-            return new BreakerStatus(_dependency, _circuit.State, _circuit.Openings, _succeeded, _failed, _refused)
+            return new BreakerStatus(Dependency, State, _openings, _succeeded, _failed, _refused)
             {
                 Slow = _slow,
-                Active = _circuit.Active,
+                Active = _active,
                 Reason = _reason,
-                RetryAt = _circuit.State == BreakerState.Open ? _time.GetUtcNow() + _circuit.RefusedFor(Now) : null,
+                RetryAt = State == BreakerState.Open ? _time.GetUtcNow() + RefusedFor : null,
             };
         }
     }
 
-    /// <summary>The node stops.</summary>
-    public void Close() => _deadlines.Close();
-
-    private (int Epoch, TimeSpan Began) Enter()
+    private BreakerStatus Override(bool isIsolated, string? reason)
     {
-        var now = Now;
         lock (_gate)
         {
-            var before = _circuit.State;
-            if (!_circuit.TryEnter(now))
+            if (!_isRetired)
             {
-                _refused++;
-                throw new BreakerOpenException(_dependency, _time.GetUtcNow() + _circuit.RefusedFor(now), before) { Reason = _reason };
+                var before = State;
+                _isIsolated = isIsolated;
+                _reason = reason;
+                Replace(isIsolated ? null : new(this));
+                Show(_circuit, before);
             }
 
-            TellOfChange(before);
-            return (_circuit.Epoch, now);
-        }
-    }
-
-    private Task AnsweredAsync(int epoch, TimeSpan began, CallDeadlines.Deadline? deadline, CancellationTokenSource cancellation)
-    {
-        if (IsSlow(began))
-        {
-            var reason = $"'{_dependency}' took {Seconds(Now - began)} s";
-            Leave(null, deadline, cancellation);
-            return SuperviseAsync(new CallFailure(this, epoch, IsFailure: false, IsSlow: true, reason));
-        }
-
-        Forget(deadline, cancellation);
-        Succeed(epoch);
-        return Task.CompletedTask;
-    }
-
-    private void Succeed(int epoch)
-    {
-        var now = _rule.CountsCalls ? Now : default;
-        lock (_gate)
-        {
-            var before = _circuit.State;
-            _succeeded++;
-            _circuit.Leave();
-            _circuit.Succeeded(epoch, now);
-            TellOfChange(before);
-        }
-    }
-
-    private void Abandon(int epoch) => Change(() => _circuit.Abandoned(epoch));
-
-    /// <summary>A call that its caller no longer waits for keeps its place until it has really ended.</summary>
-    private void Leave(Task? made, CallDeadlines.Deadline? deadline, CancellationTokenSource cancellation)
-    {
-        if (made is null or { IsCompleted: true })
-        {
-            End();
-            return;
-        }
-
-        made.ContinueWith(
-            ended =>
-            {
-                _ = ended.Exception; // Nobody else looks at it any more.
-                End();
-            },
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default).Observe("the end of a guarded call");
-
-        void End()
-        {
-            Forget(deadline, cancellation);
-            lock (_gate)
-            {
-                _circuit.Leave();
-            }
-        }
-    }
-
-    private void Forget(CallDeadlines.Deadline? deadline, CancellationTokenSource cancellation)
-    {
-        if (deadline is not null)
-        {
-            _deadlines.Forget(deadline);
-        }
-
-        cancellation.Dispose();
-    }
-
-    /// <summary>Waits until the failure is counted, so that the caller's next call meets what follows from it.</summary>
-    private async Task SuperviseAsync(CallFailure failure)
-    {
-        _supervisor.Tell(failure, ActorRefs.NoSender);
-        await Task.WhenAny(failure.Counted.Task, _system.WhenTerminated).ConfigureAwait(false);
-    }
-
-    private bool IsSlow(TimeSpan began) => _rule.SlowCall > TimeSpan.Zero && Now - began >= _rule.SlowCall;
-
-    private BreakerStatus Change(Action step)
-    {
-        lock (_gate)
-        {
-            var before = _circuit.State;
-            step();
-            TellOfChange(before);
             return Status();
         }
     }
 
-    /// <summary>Within the lock, so that all hear of the changes in their order.</summary>
-    private void TellOfChange(BreakerState before)
+    /// <summary>Calls may use a new circuit at once: their failures reach the supervisor after this message.</summary>
+    private void Replace(Circuit? next)
     {
-        if (_circuit.State == before)
+        _supervisor.Tell(new BreakersActor.Replace(this, _circuit, next), ActorRefs.NoSender);
+        _circuit = next;
+    }
+
+    private void Show(Circuit? circuit, BreakerState before)
+    {
+        _circuit = circuit;
+        Announce(before);
+        Follower?.Invoke();
+    }
+
+    /// <summary>Within the lock, so that subscribers get the changes in their order.</summary>
+    private void Announce(BreakerState before)
+    {
+        if (State == before)
         {
             return;
         }
 
         var status = Status();
-        if (status.State == BreakerState.Open && _circuit.RefusedFor(Now) is { Ticks: > 0 } rest)
+        if (status.State == BreakerState.Open && _circuit is null)
         {
             _system.Log.Warning(
-                "The breaker of {0} is open: calls are refused for {1} s. The last failure: {2}", _dependency, Seconds(rest), _reason);
+                "The breaker of {0} is open: calls are refused for {1} s. The last failure: {2}", Dependency, Seconds(_backoff), _reason);
         }
         else
         {
-            _system.Log.Info("The breaker of {0} is {1}", _dependency, status.State);
+            _system.Log.Info("The breaker of {0} is {1}", Dependency, status.State);
         }
 
-        _system.EventStream.Publish(new BreakerStateChanged(_dependency, before, status.State) { Status = status });
-    }
-
-    private static string Seconds(TimeSpan span) => span.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
-
-    private static string ReasonOf(Exception failure)
-    {
-        // An answer without a body leaves a colon at the end.
-        var message = failure.Message.TrimEnd(' ', ':');
-        var text = PlainText.OneLine(message.Length == 0 ? failure.GetType().Name : message);
-        return text.Length <= MaxReason ? text : text[..(char.IsHighSurrogate(text[MaxReason - 1]) ? MaxReason - 1 : MaxReason)] + "…";
+        _system.EventStream.Publish(new BreakerStateChanged(Dependency, before, status.State) { Status = status });
     }
 }

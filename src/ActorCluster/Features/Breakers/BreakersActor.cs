@@ -1,30 +1,60 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace ActorCluster.Breakers;
 
 /// <summary>
-/// /user/breakers: supervises the calls to all dependencies. Each dependency has a child that fails whenever one of its calls did. The
-/// strategy by which the children are supervised has the dependency's breaker count the failure.
+/// /user/breakers supervises one actor for each dependency, and that actor's life is the circuit. It fails whenever one of its calls does.
+/// <code>
+/// closed      the actor lives      a failure within the thresholds: Resume; beyond them: Stop
+/// open        there is no actor    after the back-off, a new one starts
+/// half-open   the new actor        its one call succeeds: closed; that call fails: Stop, and a longer back-off
+/// </code>
+/// Calls run where their callers are, and read the living actor's <see cref="Circuit"/> from the <see cref="Breaker"/>. So only a failure
+/// costs a message.
 /// </summary>
 internal sealed class BreakersActor : ReceiveActor
 {
     public const string Name = "breakers";
 
-    private readonly Dictionary<Breaker, IActorRef> _dependencies = [];
+    private const int MaxNameLength = 100;
+
+    private readonly Dictionary<Circuit, IActorRef> _actors = [];
+    private readonly Dictionary<Breaker, ITimer> _backoffs = [];
+
+    /// <summary>A test's clock need not stop for a back-off, because the next call asks for the restart if the timer is late.</summary>
+    private readonly TimeProvider _time = TimeSetup.Of(Context.System)?.Skipping?.ForPolling ?? TimeSetup.TimeOf(Context.System);
+    private long _started;
 
     public BreakersActor()
     {
-        Receive<CallFailure>(Pass);
-        Receive<Forget>(forget =>
+        Receive<CallFailure>(failure => _actors.GetValueOrDefault(failure.Circuit)?.Tell(failure));
+        Receive<Stopped>(stopped => Open(stopped.Circuit));
+        Receive<BackoffOver>(Restart);
+        Receive<Replace>(replace =>
         {
-            if (_dependencies.Remove(forget.Breaker, out var dependency))
+            EndBackoff(replace.Breaker);
+            if (replace.Old is not null && _actors.TryGetValue(replace.Old, out var actor))
             {
-                dependency.Tell(PoisonPill.Instance);
+                Context.Stop(actor);
+            }
+
+            if (replace.New is not null)
+            {
+                Start(replace.New);
             }
         });
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decide, loggingEnabled: false);
+
+    protected override void PostStop()
+    {
+        foreach (var timer in _backoffs.Values)
+        {
+            timer.Dispose();
+        }
+    }
 
     private static Directive Decide(Exception cause)
     {
@@ -33,43 +63,73 @@ internal sealed class BreakersActor : ReceiveActor
             return Directive.Escalate;
         }
 
-        failure.Breaker.Count(failure);
-        failure.Counted.SetResult();
+        if (failure.Circuit.Breaker.IsTooMany(failure))
+        {
+            return Directive.Stop;
+        }
+
+        failure.Tolerated.SetResult();
         return Directive.Resume;
     }
 
-    private void Pass(CallFailure failure)
+    private void Start(Circuit circuit)
     {
-        if (!_dependencies.TryGetValue(failure.Breaker, out var dependency))
-        {
-            dependency = _dependencies[failure.Breaker] = Context.ActorOf(Props.Create(() => new DependencyActor()));
-        }
-
-        dependency.Tell(failure);
+        var dependency = circuit.Breaker.Dependency;
+        var name = $"{Uri.EscapeDataString(dependency[..Math.Min(dependency.Length, MaxNameLength)])}-{++_started}";
+        _actors[circuit] = Context.WatchWith(Context.ActorOf(Props.Create<DependencyActor>(), name), new Stopped(circuit));
     }
 
-    internal sealed record Forget(Breaker Breaker);
+    private void Open(Circuit circuit)
+    {
+        _actors.Remove(circuit);
+        if (circuit.Breaker.Open(circuit) is var (opening, backoff))
+        {
+            var self = Self;
+            var over = new BackoffOver(circuit.Breaker, opening);
+            EndBackoff(circuit.Breaker);
+            _backoffs[circuit.Breaker] = _time.CreateTimer(_ => self.Tell(over), null, backoff, Timeout.InfiniteTimeSpan);
+        }
 
-    /// <summary>A dependency as its supervisor sees it.</summary>
+        circuit.Ended.SetResult();
+    }
+
+    private void Restart(BackoffOver over)
+    {
+        if (over.Breaker.BeginTrial(over.Opening) is { } circuit)
+        {
+            EndBackoff(over.Breaker);
+            Start(circuit);
+        }
+
+        over.Handled.SetResult();
+    }
+
+    private void EndBackoff(Breaker breaker)
+    {
+        if (_backoffs.Remove(breaker, out var timer))
+        {
+            timer.Dispose();
+        }
+    }
+
+    /// <summary>A breaker is new, or is reset, isolated or forgotten.</summary>
+    internal sealed record Replace(Breaker Breaker, Circuit? Old, Circuit? New) : IDeadLetterSuppression;
+
+    /// <summary>The back-off after a breaker's opening with this number has passed.</summary>
+    internal sealed record BackoffOver(Breaker Breaker, long Opening) : IDeadLetterSuppression
+    {
+        public TaskCompletionSource Handled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed record Stopped(Circuit Circuit) : IDeadLetterSuppression;
+
     private sealed class DependencyActor : ReceiveActor
     {
         public DependencyActor() => Receive<CallFailure>(failure => throw new CallFailedException(failure));
     }
 
-    private sealed class CallFailedException(CallFailure failure) : Exception(failure.Reason)
+    private sealed class CallFailedException(CallFailure failure) : Exception(failure.Message)
     {
         public CallFailure Failure => failure;
     }
-}
-
-/// <summary>A call that speaks against its dependency: it has failed, or was slow, or both.</summary>
-/// <param name="Breaker">The dependency's.</param>
-/// <param name="Epoch">The breaker's state that has let the call in.</param>
-/// <param name="IsFailure">It has failed.</param>
-/// <param name="IsSlow">It was slow.</param>
-/// <param name="Reason">What has happened.</param>
-internal sealed record CallFailure(Breaker Breaker, int Epoch, bool IsFailure, bool IsSlow, string Reason)
-{
-    /// <summary>Completed once the supervisor has counted it.</summary>
-    public TaskCompletionSource Counted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -22,7 +22,8 @@ internal sealed class BreakersFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Breakers.Warnings(withCauses);
 
-    public override IEnumerable<Metric> Metrics(Replica replica) => BreakerMonitoring.Metrics(replica.Breakers);
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+        BreakerMonitoring.Metrics(replica.Breakers, () => replica.Users.ShowsCauses);
 }
 
 internal static class BreakerServices

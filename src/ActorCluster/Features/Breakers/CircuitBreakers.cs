@@ -11,8 +11,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     private const int BreakerBytes = 4 << 10;
 
     private readonly ConcurrentDictionary<string, Breaker> _breakers = new(StringComparer.Ordinal);
-    private Func<string, Breaker> _make = _ => throw new InvalidOperationException("the node is not started yet");
-    private IActorRef _supervisor = ActorRefs.Nobody;
+    private Func<string, BreakerRule?, Breaker> _make = (_, _) => throw new InvalidOperationException("the node is not started yet");
     private HeapTally? _heap;
     private HeapBudget? _budget;
     private volatile bool _isStopped;
@@ -43,14 +42,14 @@ public sealed class CircuitBreakers : ICircuitBreakers
     {
         _heap = heap;
         _budget = budget;
-        var supervisor = _supervisor = system.ActorOf(Props.Create(() => new BreakersActor()), BreakersActor.Name);
-        Volatile.Write(ref _make, dependency => new Breaker(dependency, settings.For(dependency), system, supervisor));
+        var supervisor = system.ActorOf(Props.Create(() => new BreakersActor()), BreakersActor.Name);
+        Volatile.Write(ref _make, (dependency, rule) => new Breaker(dependency, rule ?? settings.For(dependency), system, supervisor));
         system.RegisterOnTermination(Stop);
     }
 
     /// <inheritdoc/>
     public Task<T> CallAsync<T>(string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        Of(dependency).CallAsync(call, isLimited: true, cancellationToken);
+        Of(dependency).Calls.CallAsync(call, isLimited: true, cancellationToken);
 
     /// <inheritdoc/>
     Task<T> ICallGuard.CallUnlimitedAsync<T>(
@@ -60,8 +59,43 @@ public sealed class CircuitBreakers : ICircuitBreakers
         MakeRoomFor(dependency);
         var breaker = Of(dependency);
         breaker.IsOfLeader = true;
-        return breaker.CallAsync(call, isLimited: false, cancellationToken);
+        return breaker.Calls.CallAsync(call, isLimited: false, cancellationToken);
     }
+
+    /// <summary>The breaker of calls that run elsewhere. It has its own rule, and is kept until it is forgotten.</summary>
+    /// <param name="dependency">Its name.</param>
+    /// <param name="rule">Replaces the settings.</param>
+    /// <param name="follower">See <see cref="Breaker.Follower"/>.</param>
+    internal Breaker Declare(string dependency, BreakerRule rule, Action follower)
+    {
+        lock (_breakers)
+        {
+            // An operator may have isolated it before its first worker came to this node.
+            if (_breakers.TryGetValue(dependency, out var early) && early is { Follower: null } && early.Rule != rule)
+            {
+                var isIsolated = early.Status().State == BreakerState.Isolated;
+                _breakers.TryRemove(dependency, out _);
+                early.Retire();
+                if (isIsolated)
+                {
+                    Add(dependency, rule).Isolate();
+                }
+            }
+
+            var breaker = Add(dependency, rule);
+            breaker.Follower = follower;
+            return breaker;
+        }
+    }
+
+    internal bool IsClosed(string dependency) => _breakers.GetValueOrDefault(dependency)?.Status().State is null or BreakerState.Closed;
+
+    /// <summary>The last error of each breaker that failures have opened: its message, or else only its type.</summary>
+    internal IEnumerable<(string Dependency, string Error)> LastErrors(bool withCauses) =>
+        from breaker in _breakers.Values
+        let status = breaker.Status()
+        where status.State is BreakerState.Open or BreakerState.HalfOpen
+        select (status.Dependency, (withCauses ? status.Reason : breaker.ErrorType) ?? "");
 
     /// <summary>This node leads no more, so no saga or web hook will make the trial call that would close these.</summary>
     internal void ResetAfterLeading()
@@ -78,11 +112,20 @@ public sealed class CircuitBreakers : ICircuitBreakers
     /// <inheritdoc/>
     void ICallGuard.Forget(string dependency)
     {
-        if (_breakers.TryGetValue(dependency, out var breaker) && breaker.Status().State != BreakerState.Isolated)
+        lock (_breakers)
         {
-            _breakers.TryRemove(dependency, out _);
-            _supervisor.Tell(new BreakersActor.Forget(breaker));
-            Reweigh();
+            if (!_breakers.TryGetValue(dependency, out var breaker))
+            {
+                return;
+            }
+
+            breaker.Follower = null;
+            if (breaker.Status().State != BreakerState.Isolated)
+            {
+                _breakers.TryRemove(dependency, out _);
+                breaker.Retire();
+                Reweigh();
+            }
         }
     }
 
@@ -128,7 +171,8 @@ public sealed class CircuitBreakers : ICircuitBreakers
 
         foreach (var (name, breaker) in _breakers)
         {
-            if (breaker.Status() is { Active: 0 } status && (breaker.IsOfLeader || status.State == BreakerState.Closed))
+            if (breaker.Follower is null && breaker.Status() is { Active: 0 } status
+                && (breaker.IsOfLeader || status.State == BreakerState.Closed))
             {
                 ((ICallGuard)this).Forget(name);
             }
@@ -137,11 +181,16 @@ public sealed class CircuitBreakers : ICircuitBreakers
         return _budget.ProblemOf(HeapKind.Breakers, BreakerBytes);
     }
 
-    private void Reweigh()
+    private void Reweigh() => _heap?.Set(HeapKind.Breakers, _breakers.Count * (long)BreakerBytes);
+
+    /// <summary>Under the lock, because a breaker that lost a race would leave its actor behind.</summary>
+    private Breaker Add(string dependency, BreakerRule? rule)
     {
         lock (_breakers)
         {
-            _heap?.Set(HeapKind.Breakers, _breakers.Count * (long)BreakerBytes);
+            var breaker = _breakers.GetOrAdd(dependency, Volatile.Read(ref _make), rule);
+            Reweigh();
+            return breaker;
         }
     }
 
@@ -149,8 +198,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     {
         if (!_breakers.TryGetValue(dependency, out var breaker))
         {
-            breaker = _breakers.GetOrAdd(dependency, Volatile.Read(ref _make));
-            Reweigh();
+            breaker = Add(dependency, rule: null);
         }
 
         if (!_isStopped)
@@ -158,7 +206,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
             return breaker;
         }
 
-        breaker.Close();
+        breaker.Calls.Close();
         throw new InvalidOperationException("the node has stopped");
     }
 
@@ -167,7 +215,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
         _isStopped = true;
         foreach (var breaker in _breakers.Values)
         {
-            breaker.Close();
+            breaker.Calls.Close();
         }
     }
 }

@@ -5,7 +5,7 @@ namespace ActorCluster.Workflows;
 
 /// <summary>
 /// Runs activities that have the tag <see cref="Tag"/> through this node's circuit breakers. A breaker's call lasts from the sending of
-/// an item to its result. Thread-safe.
+/// an item to its result. <see cref="DeclaredCircuits"/> has the breakers that workers declare. Thread-safe.
 /// </summary>
 internal sealed class ActivityBreakers(ICallGuard guard, TimeProvider time)
 {
@@ -19,7 +19,7 @@ internal sealed class ActivityBreakers(ICallGuard guard, TimeProvider time)
     private readonly ConcurrentDictionary<WorkToken, Call> _calls = new();
 
     /// <summary>Begins an item's call. Returns null if the item may be sent, and otherwise the operation that takes it back.</summary>
-    public PostponeWork? Admit(LeasedItem item)
+    public async ValueTask<PostponeWork?> AdmitAsync(LeasedItem item)
     {
         if (item is not { Kind: WorkKind.Activity, New: [{ Tags: { } tags } action] } || !tags.TryGetValue(Tag, out var breaker))
         {
@@ -27,7 +27,9 @@ internal sealed class ActivityBreakers(ICallGuard guard, TimeProvider time)
         }
 
         var (result, abandoned) = (new TaskCompletionSource<bool>(), new CancellationTokenSource());
-        var counted = guard.CallUnlimitedAsync(breaker, result.Task.WaitAsync, abandoned.Token);
+        var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var counted = guard.CallUnlimitedAsync(breaker, Begin, abandoned.Token);
+        await Task.WhenAny(admitted.Task, counted);
         if (counted.Exception?.InnerException is BreakerOpenException refusal)
         {
             return new(item.Token, DueUnixMs(action, refusal));
@@ -35,6 +37,12 @@ internal sealed class ActivityBreakers(ICallGuard guard, TimeProvider time)
 
         _calls[item.Token] = new(result, abandoned, counted);
         return null;
+
+        Task<bool> Begin(CancellationToken cancellation)
+        {
+            admitted.SetResult();
+            return result.Task.WaitAsync(cancellation);
+        }
     }
 
     /// <summary>Returns once the breaker has counted the result, so that the next attempt meets the breaker's new state.</summary>

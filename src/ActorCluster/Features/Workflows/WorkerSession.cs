@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Services;
@@ -40,6 +41,9 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, IRea
     /// <summary>That of the worker's instance; null unless it belongs to a named service.</summary>
     public Silence? Silence { get; init; }
 
+    /// <summary>The breakers that the worker declares.</summary>
+    public IReadOnlyList<DeclaredBreaker> Breakers { get; init; } = [];
+
     public void Wake() => _wakes.Writer.TryWrite(true);
 
     /// <summary>Runs until it is canceled or fails.</summary>
@@ -71,8 +75,16 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, IRea
         }
     }
 
-    private Task RegisterAsync(Worker named, CancellationToken cancellation) =>
-        service.ExecuteAsync(limits.Count > 0 ? new ConnectWithLimits(limits, named) : new ConnectWorker(named), cancellation);
+    private Task RegisterAsync(Worker named, CancellationToken cancellation)
+    {
+        if (Breakers.Count == 0)
+        {
+            return service.ExecuteAsync(limits.Count > 0 ? new ConnectWithLimits(limits, named) : new ConnectWorker(named), cancellation);
+        }
+
+        var breakers = Breakers.Select(each => each with { StartsOpen = !service.IsBreakerClosed(each.Name) });
+        return service.ExecuteAsync(new ConnectWithBreakers([.. breakers], new(limits, named)), cancellation);
+    }
 
     /// <summary>The log leases nothing to a worker that is not registered. Pings keep the worker from trying other nodes.</summary>
     private async Task WaitWhilePausedAsync(Sender send, CancellationToken cancellation)
@@ -156,7 +168,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, IRea
         List<Task> postponed = [];
         foreach (var item in items)
         {
-            if (service.Breakers.Admit(item) is { } refused)
+            if (await service.Breakers.AdmitAsync(item) is { } refused)
             {
                 postponed.Add(PostponeAsync(refused));
             }

@@ -3,6 +3,7 @@ using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Legacy.Workflows;
@@ -23,6 +24,7 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerLimits, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerDefaults, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.WorkerBreakers, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -54,7 +56,8 @@ internal sealed class WorkflowKinds : IOperationSet
         StageWork or CompleteWork => ContinuesWork,
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         ConnectWithLimits connect => CostOf(new ConnectWorker(connect.Worker)),
-        AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows => StoresNothing,
+        ConnectWithBreakers connect => CostOf(connect.Connect),
+        AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows or MoveCircuit => StoresNothing,
         RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker or ExpireClaims => StoresNothing,
         PurgeWorkflow => FreesSpace,
         _ => throw Undeclared(operation),

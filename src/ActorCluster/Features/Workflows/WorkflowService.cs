@@ -40,6 +40,12 @@ internal sealed class WorkflowService(
     /// <summary>Whether the space is paused, so that workers get no work.</summary>
     public Func<bool> IsPaused { get; init; } = () => false;
 
+    /// <summary>Null for the default space.</summary>
+    public string? Space { get; init; }
+
+    /// <summary>Whether the node's breaker with a name, if it has one, lets calls through.</summary>
+    public Func<string, bool> IsBreakerClosed { get; init; } = _ => true;
+
     /// <summary>At most a few seconds old; null before the node has a state.</summary>
     public WorkflowCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -23,11 +23,16 @@ internal sealed class WorkflowsFeature : ServedFeature
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
             {
                 IsPaused = () => replica.Pause.IsPaused,
+                Space = replica.Scope.Space,
+                IsBreakerClosed = replica.Breakers.IsClosed,
             });
         var health = replica.Services.Add(new WorkflowHealth(
             workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
+        var circuits = new DeclaredCircuits(workflows, replica.Breakers);
+        circuits.Start(replica.Background);
+        replica.Scope.OnStop(circuits.Stop);
         replica.Background.Add(
             BackgroundTask.Every(TimeSpan.FromSeconds(2), "the search for problems of workflows", TaskRole.Replica, health.PollAsync));
     }

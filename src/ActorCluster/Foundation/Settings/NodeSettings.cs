@@ -318,6 +318,9 @@ public sealed record BreakerRule(int MaxFailures, TimeSpan FailureWindow, TimeSp
     /// <summary>The time for which it is open doubles with each opening in a row, up to this. Zero: it is always <see cref="ResetAfter"/>.</summary>
     public TimeSpan MaxResetAfter { get; init; }
 
+    /// <summary>Whether a success makes it forget the earlier failures.</summary>
+    internal bool CountsInARow { get; init; }
+
     /// <summary>Whether it has to know how many calls there were.</summary>
     internal bool CountsCalls => FailureRatio > 0 || SlowCall > TimeSpan.Zero;
 }

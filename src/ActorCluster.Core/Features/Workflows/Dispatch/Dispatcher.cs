@@ -1,5 +1,6 @@
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -18,6 +19,7 @@ internal class Dispatcher
     public static readonly HeapTable WorkerRows = new(WorkflowTables.Workers, HeapKind.Workers, RowBytes: 16 << 10, Factor: 32);
 
     private const int QueueBytes = 4 << 10;
+    private const int CircuitBytes = 2 << 10;
 
     private readonly RuleContext _context;
     private readonly IStore _store;
@@ -46,10 +48,16 @@ internal class Dispatcher
         _placement = new(this, _backlog, _ready, owners);
         Late = late;
         Overruns = new(context, Limits);
+        Circuits = new(context, totals, this);
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
             var worker = FieldCoding.Decode(row.Value, Worker.Read);
             _workers[worker.Id] = new(worker);
+        }
+
+        foreach (var circuit in WorkerCircuit.All(_store))
+        {
+            _workers[circuit.Worker].SetCircuit(circuit);
         }
 
         foreach (var item in _store.Rows(WorkflowTables.Leases, [], []).Select(row => WorkItem.Find(_store, row.Value)!))
@@ -66,6 +74,8 @@ internal class Dispatcher
 
     public Overruns Overruns { get; }
 
+    public ActivityCircuits Circuits { get; }
+
     public Limiter Limits => _backlog.Limits;
 
     /// <summary>The next item of each queue.</summary>
@@ -78,7 +88,7 @@ internal class Dispatcher
     public IEnumerable<QueueName> Unserved => _queues.Names.Where(queue => !Serving(queue).Any());
 
     /// <summary>When the first timer is due or the first lease ends.</summary>
-    public long DueUnixMs => _backlog.Unclassified is not null
+    public long DueUnixMs => _backlog.Unclassified is not null || Circuits.NextToRefuse() is not null
         ? 0
         : Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Append(Limits.DueUnixMs).Min();
 
@@ -238,6 +248,11 @@ internal class Dispatcher
 
         _placement.Finish();
         Overruns.Flush();
+        if (_queues.Count > 0 && Circuits.NextToRefuse() is not null)
+        {
+            ContinueSoon();
+        }
+
         foreach (var id in _changed)
         {
             _context.NotifyOnce(new WorkerChanged(id));
@@ -276,6 +291,8 @@ internal class Dispatcher
             ReplayCheck = check,
             HoldsSlot = Limits.Grant(item),
             NeedsSlot = false,
+            MayFallBack = false,
+            TimeoutMs = item.TimeoutMs > 0 ? item.TimeoutMs : worker.GateOf(item.Kind, item.Name)?.Circuit.Breaker.TimeoutMs ?? 0,
         };
         leased = item.Kind == WorkKind.Activity ? leased : _owners.TakeMessages(leased);
         Write(leased);
@@ -333,6 +350,10 @@ internal class Dispatcher
             _workers.Remove(worker.Worker.Id);
             Workers = [.. _workers.Values];
             WorkerRows.Delete(_context, WorkflowTables.KeyOf(worker.Worker.Id));
+            foreach (var gate in worker.Gates)
+            {
+                _store.Delete(WorkflowTables.Circuits, gate.Circuit.RowKey);
+            }
         }
     }
 
@@ -356,7 +377,7 @@ internal class Dispatcher
         var bytes = ((_queues.Count + Limits.Count) * (long)QueueBytes) + (Overruns.All.Count * (long)LeaseBytes);
         foreach (var worker in Workers)
         {
-            bytes += worker.Count * (long)LeaseBytes;
+            bytes += (worker.Count * (long)LeaseBytes) + (worker.Gates.Count * (long)CircuitBytes);
         }
 
         _context.Heap.Set(HeapKind.WorkflowTasks, bytes);

@@ -188,6 +188,12 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
     /// <summary>For the first item of a queue without keys: the position with which it competes against keys; 0 for its own.</summary>
     public long TurnAmongKeys { get; init; }
 
+    /// <summary>Whether the activity has a declared breaker, and its instance's last attempt behind one has failed.</summary>
+    public bool IsRetry { get; init; }
+
+    /// <summary>Whether the activity has the tag <see cref="WorkflowTags.Fallback"/>, and has never been leased.</summary>
+    public bool MayFallBack { get; init; }
+
     public bool IsBlocked => BlockedSinceUnixMs != 0;
 
     /// <summary>The number of the current or next attempt, from 1.</summary>

@@ -24,7 +24,8 @@ internal static class WorkItemCoding
             Reason = reader.Text(),
         };
         item = reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
-        return reader.IsAtEnd ? item : ReadRareFields(item, ref reader);
+        item = reader.IsAtEnd ? item : ReadRareFields(item, ref reader);
+        return reader.IsAtEnd ? item : item with { IsRetry = reader.Flag(), MayFallBack = reader.Flag() };
     }
 
     public static ReadOnlyMemory<byte> Encode(WorkItem item)
@@ -42,6 +43,11 @@ internal static class WorkItemCoding
         WriteOptionalFields(writer, item);
         var rareFrom = writer.Length;
         WriteRareFields(writer, item);
+        if (item.IsRetry || item.MayFallBack)
+        {
+            writer.Flag(item.IsRetry);
+            writer.Flag(item.MayFallBack);
+        }
 
         // Each unset field is one zero byte.
         var lastSet = writer.Written.Span.LastIndexOfAnyExcept((byte)0);

@@ -65,7 +65,8 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
                 continue;
             }
 
-            var worker = work.Serving(QueueName.Of(loner)).Where(each => !_reserved.Contains(each)).MinBy(each => each.Count);
+            var queue = QueueName.Of(loner);
+            var worker = work.Serving(queue).Where(each => !_reserved.Contains(each) && each.Admits(queue)).MinBy(each => each.Count);
             if (worker is { Count: 0 })
             {
                 work.Lease(work.Detach(loner), worker);
@@ -139,7 +140,7 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
     private bool CanTake(WorkerSlots worker, QueueName queue)
     {
         var versionsMatter = queue.VersionRule == VersionRule.Preferred || (queue.VersionRule == VersionRule.Current && _hasVersions);
-        return worker.CanTake(queue) && !_reserved.Contains(worker)
+        return worker.CanTake(queue) && !_reserved.Contains(worker) && !work.Circuits.KeepsProbeFrom(worker, queue)
             && !(versionsMatter && VersionPreference.LeavesToOther(worker, queue, work.Serving(queue)));
     }
 
@@ -161,6 +162,12 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
         // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
         var untried = item.IsBlocked ? Array.Find(able, worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
         var refusals = item.Abandons + item.Drops;
+        if (item.IsRetry && refusals == 0)
+        {
+            // A worker that fails at once is always the least busy.
+            return able.MinBy(worker => worker.GateOf(item.Kind, item.Name)?.Circuit.LastFailure ?? 0)!;
+        }
+
         return untried ?? (refusals > 0
             ? able[(int)(refusals % able.Length)]
             : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best));

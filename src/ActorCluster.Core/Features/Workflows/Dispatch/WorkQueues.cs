@@ -8,6 +8,8 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
 {
     private const byte HasOptionalParts = 2;
     private const byte HasFlowParts = 4;
+    private const byte OfRetries = 8;
+    private const byte OfFallbacks = 16;
 
     public string Hub { get; init; } = "";
 
@@ -22,6 +24,10 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
 
     public bool NeedsSlot { get; init; }
 
+    public bool IsRetry { get; init; }
+
+    public bool MayFallBack { get; init; }
+
     /// <summary>The parts of the name that an operator sees.</summary>
     internal QueueName Plain => new(Kind, Name, Version, IsSuspect: false) { Hub = Hub };
 
@@ -33,6 +39,8 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
         Priority = item.Flow.Priority,
         HasLanes = item.Flow.Key != "" && !item.RunsAlone,
         NeedsSlot = item.NeedsSlot,
+        IsRetry = item.IsRetry,
+        MayFallBack = item.MayFallBack,
     };
 
     /// <summary>No key is the prefix of another.</summary>
@@ -41,6 +49,7 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
         var hasOptionalParts = Hub != "" || VersionRule != VersionRule.Lenient || RunsAlone;
         var hasFlowParts = Priority != 0 || HasLanes || NeedsSlot;
         var flags = (byte)((IsSuspect ? 1 : 0) | (hasOptionalParts ? HasOptionalParts : 0) | (hasFlowParts ? HasFlowParts : 0));
+        flags |= (byte)((IsRetry ? OfRetries : 0) | (MayFallBack ? OfFallbacks : 0));
         var key = new StoreKey().Raw([(byte)Kind, flags]).Text(Name).Text(Version);
         key = hasFlowParts ? key.Raw([(byte)Priority, HasLanes ? (byte)1 : (byte)0, NeedsSlot ? (byte)1 : (byte)0]) : key;
         return hasOptionalParts ? key.Text(Hub).Raw([(byte)VersionRule, RunsAlone ? (byte)1 : (byte)0]) : key;

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Workflows.Circuits;
+
 namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>A worker and the items that it holds.</summary>
@@ -7,6 +9,7 @@ internal sealed class WorkerSlots(Worker worker)
         .ToDictionary(named => named.Key, named => named.ToArray(), StringComparer.OrdinalIgnoreCase);
 
     private readonly Dictionary<long, WorkItem> _items = [];
+    private readonly Dictionary<string, CircuitGate> _gates = new(StringComparer.OrdinalIgnoreCase);
     private readonly SortedSet<long> _order = [];
     private readonly int[] _held = new int[(int)WorkKind.Entity + 1];
     private readonly bool _listsVersions = worker.Filters.Any(filter => filter.Versions.Count > 0);
@@ -21,6 +24,17 @@ internal sealed class WorkerSlots(Worker worker)
 
     /// <summary>When the first of its leases ends.</summary>
     public long DueUnixMs => _items.Values.Select(DeadlineOf).Append(long.MaxValue).Min();
+
+    /// <summary>One for each breaker that the worker declares, in no particular order.</summary>
+    public IReadOnlyCollection<CircuitGate> Gates => _gates.Values;
+
+    public CircuitGate? GateOf(WorkKind kind, string name) =>
+        kind == WorkKind.Activity && _gates.Count > 0 ? _gates.GetValueOrDefault(name) : null;
+
+    /// <summary>The worker must hold no lease yet that is later than the circuit's <see cref="WorkerCircuit.Since"/>.</summary>
+    public void SetCircuit(WorkerCircuit circuit) => _gates[circuit.Breaker.Activity] = new(circuit);
+
+    public bool Admits(QueueName queue) => GateOf(queue.Kind, queue.Name)?.Admits(queue) != false;
 
     public int Held(WorkKind kind) => _held[(int)kind];
 
@@ -46,7 +60,7 @@ internal sealed class WorkerSlots(Worker worker)
     public static long HeartbeatDueOf(WorkItem item) =>
         item.HeartbeatTimeoutMs > 0 ? Math.Max(item.SinceUnixMs, item.HeartbeatUnixMs) + item.HeartbeatTimeoutMs : long.MaxValue;
 
-    public bool CanTake(QueueName queue) => Worker.TakesWork && HasRoomFor(queue) && Matches(queue);
+    public bool CanTake(QueueName queue) => Worker.TakesWork && HasRoomFor(queue) && Matches(queue) && Admits(queue);
 
     public bool Matches(QueueName queue)
     {
@@ -84,6 +98,7 @@ internal sealed class WorkerSlots(Worker worker)
         _held[(int)item.Kind]++;
         _suspects += item.IsSuspect ? 1 : 0;
         _loners += item.RunsAlone ? 1 : 0;
+        GateOf(item.Kind, item.Name)?.Count(item, 1);
     }
 
     public void Remove(WorkItem item)
@@ -93,6 +108,7 @@ internal sealed class WorkerSlots(Worker worker)
         _held[(int)item.Kind]--;
         _suspects -= item.IsSuspect ? 1 : 0;
         _loners -= item.RunsAlone ? 1 : 0;
+        GateOf(item.Kind, item.Name)?.Count(item, -1);
     }
 
     private WorkFilter[] FiltersOf(string name) => _filters.TryGetValue(name, out var named) ? named : [];

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
@@ -22,6 +23,9 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
 
     private ILookup<LimitId, Overrun> Overruns => field ??= Overrun.All(rows).ToLookup(each => LimitId.Of(WorkKind.Activity, each.Name));
 
+    private Dictionary<(long Worker, LimitId Activity), WorkerCircuit> Circuits => field ??= WorkerCircuit.All(rows)
+        .ToDictionary(each => (each.Worker, LimitId.Of(WorkKind.Activity, each.Breaker.Activity)));
+
     public Wait Of(WorkItem item, FailedAttempts? failures = null)
     {
         var isUnserved = item.State == WorkState.Queued && !IsServed(QueueName.Of(item));
@@ -32,7 +36,7 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
             WorkKind.Activity => item.Cause == WorkCause.FailedCleanup ? WaitKind.Cleanup : WaitKind.Activity,
             _ => WaitKind.Entity,
         };
-        var held = item.State == WorkState.Queued && !isUnserved ? TextOfHold(item) : null;
+        var held = item.State == WorkState.Queued && !isUnserved ? TextOfOpenCircuits(item) ?? TextOfHold(item) : null;
         var isStalled = item.State != WorkState.Parked && BlockedTurns.IsStalled(rows, item);
         return new(kind, isStalled ? WaitText.Stalled(item) : held ?? _text.Item(item, worker, isUnserved, failures))
         {
@@ -96,6 +100,21 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
         && limit.HoldOf(rows, item.Flow.Key, new Totals(rows).LastOperationUnixMs) is { } hold
             ? WaitText.Held(item, limit.Effective, hold) + WaitText.Overruns(OverrunsBehind(id, item.Flow.Key, hold))
             : null;
+
+    /// <summary>Null unless the circuits of all the item's workers are open.</summary>
+    private string? TextOfOpenCircuits(WorkItem item)
+    {
+        if (item.Kind != WorkKind.Activity || Circuits.Count == 0)
+        {
+            return null;
+        }
+
+        var circuits = Workers.Values.Where(each => each.Worker.TakesWork && each.Matches(QueueName.Of(item)))
+            .Select(each => Circuits.GetValueOrDefault((each.Worker.Id, LimitId.Of(item.Kind, item.Name)))).ToList();
+        return circuits.Count > 0 && circuits.TrueForAll(each => each is { Stage: not CircuitStage.Closed })
+            ? _text.OpenCircuits(item, circuits.MaxBy(each => each!.LastFailure)!, circuits.Count)
+            : null;
+    }
 
     private int OverrunsBehind(LimitId limit, string key, LimitHold hold) => hold switch
     {

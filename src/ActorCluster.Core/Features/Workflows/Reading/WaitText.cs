@@ -1,3 +1,4 @@
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
 
@@ -112,6 +113,14 @@ internal sealed class WaitText(bool hidesOthers)
             holder is not null ? $", which is locked by {Holder(holder)}"
             : batch is not null && !hidesOthers ? $", which waits for {batch.Text}"
             : "");
+
+    /// <param name="item">The activity.</param>
+    /// <param name="latest">The circuit with the latest failure, which may be another instance's.</param>
+    /// <param name="count">How many circuits are open.</param>
+    public string OpenCircuits(WorkItem item, WorkerCircuit latest, int count) =>
+        $"{Work(item.Kind, item.Name)}, held by the open breaker '{latest.Breaker.Name}'"
+        + (count > 1 ? $" and {count - 1} more" : "")
+        + (hidesOthers || latest.LastError == "" ? "" : $"; its last error: {latest.LastError}");
 
     public string Unlock(string holder) => $"{Holder(holder)} to release its lock";
 

@@ -103,6 +103,9 @@ internal sealed class Instance(string id, string name)
     /// <summary>The worker whose code has made that commit.</summary>
     public long LastCommitWorker { get; set; }
 
+    /// <summary>The <see cref="Totals.NextNumber"/> at which its guarded attempts began to fail; 0 after a success.</summary>
+    public long FailingSince { get; set; }
+
     public FlowClass Flow { get; set; } = FlowClass.Default;
 
     /// <summary>Whether it was started or rewound, and has not passed its workflow's limit yet.</summary>
@@ -180,6 +183,7 @@ internal sealed class Instance(string id, string name)
             instance.NeedsSlot = reader.Flag();
             instance.HoldsSlot = reader.Flag();
             instance.Defaults = reader.IsAtEnd ? 0 : (int)reader.Number();
+            instance.FailingSince = reader.IsAtEnd ? 0 : reader.Number();
         }
 
         return instance;
@@ -234,9 +238,14 @@ internal sealed class Instance(string id, string name)
             writer.Flag(HoldsSlot);
         }
 
-        if (Defaults != 0)
+        if (Defaults != 0 || FailingSince != 0)
         {
             writer.Number(Defaults);
+        }
+
+        if (FailingSince != 0)
+        {
+            writer.Number(FailingSince);
         }
 
         return writer.Written;

@@ -89,6 +89,9 @@ internal static class WorkflowTables
     /// <summary>ID, or a hash of purged IDs → the number of commits with derived IDs. See <see cref="Rules.CommitIds"/>.</summary>
     public static readonly Table CommitCounts = new(253);
 
+    /// <summary>Worker's ID and activity → <see cref="Workflows.Circuits.WorkerCircuit"/>.</summary>
+    public static readonly Table Circuits = new(216);
+
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
 
     public static StoreKey KeyOf(string id) => new StoreKey().Text(id);

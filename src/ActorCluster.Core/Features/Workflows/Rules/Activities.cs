@@ -22,7 +22,7 @@ internal class Activities(WorkflowStore workflows)
 
     public void Schedule(Instance instance, WorkflowEvent action, TurnState turn)
     {
-        var item = WithEarlierAttempts(ItemOf(instance, action));
+        var item = WithBreakers(WithEarlierAttempts(ItemOf(instance, action)), instance, action);
         instance.OpenTasks++;
         if (action.Name == WorkflowNames.Stuck)
         {
@@ -30,7 +30,7 @@ internal class Activities(WorkflowStore workflows)
             return;
         }
 
-        var result = ResultWithoutAttempt(instance, action, turn);
+        var result = ResultWithoutAttempt(instance, action, turn) ?? (Work.Circuits.RefusalOf(item) is { } open ? Failed(open) : null);
         var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
         {
@@ -153,7 +153,9 @@ internal class Activities(WorkflowStore workflows)
                 : null;
             if (problem is not null)
             {
-                Finish(Work.Late.Keep(item), Failed(WorkflowFailure.OfTimeout($"activity '{item.Name}' {problem}")), parksRepeat: true);
+                var timeout = WorkflowFailure.OfTimeout($"activity '{item.Name}' {problem}");
+                Work.Circuits.Count(item, timeout, workflows.Instances);
+                Finish(Work.Late.Keep(item), Failed(timeout), parksRepeat: true);
                 count++;
             }
         }
@@ -216,6 +218,14 @@ internal class Activities(WorkflowStore workflows)
         {
             workflows.Store.Put(WorkflowTables.Payloads, key.Encode(), action);
         }
+    }
+
+    /// <summary>A rewind removes attempts from the history, so a call that looks new after one may have had its effect.</summary>
+    private WorkItem WithBreakers(WorkItem item, Instance instance, WorkflowEvent action)
+    {
+        var mayFallBack = action.Tag(WorkflowTags.Fallback) != "" && instance.Rewinds == 0;
+        var isRetry = instance.FailingSince != 0;
+        return (mayFallBack || isRetry) && Work.Circuits.Guards(item) ? item with { MayFallBack = mayFallBack, IsRetry = isRetry } : item;
     }
 
     /// <summary>A retry under the number of a step that was given up takes its place, so that compensations still wait for it.</summary>

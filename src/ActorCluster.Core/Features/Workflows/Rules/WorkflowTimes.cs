@@ -22,6 +22,7 @@ internal static class WorkflowTimes
         var count = workflows.Work.Workers.Sum(workflows.Activities.TimeOut);
         count += workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue) + workflows.Blocked.ContinueWaking();
         count += workflows.Work.Limits.Advance();
+        count += workflows.Work.Circuits.RefuseQueued((item, refusal) => workflows.Activities.Close(item, Activities.Failed(refusal)));
         var commits = new TurnCommits(workflows.Context);
         foreach (var due in workflows.Work.Due(TimersPerEntry))
         {

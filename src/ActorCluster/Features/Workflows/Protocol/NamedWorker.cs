@@ -27,6 +27,11 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     /// <summary>The worker's own calls break it too.</summary>
     public Silence Silence => silence;
 
+    public string Instance => identity.Instance;
+
+    /// <summary>Whether a member ran release 0.9 when the worker was admitted. The stream ends once all are upgraded.</summary>
+    public bool AwaitsUpgrade => _admission is { IsSupported: false };
+
     /// <summary>Whether the stream has ended because the instance was silent.</summary>
     public bool WasSilent => _wasSilent;
 

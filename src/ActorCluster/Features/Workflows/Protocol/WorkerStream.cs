@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
@@ -31,6 +32,8 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
         DropWhenUnreachable();
         var headers = call.GetHttpContext().Request.Headers;
         var limits = headers[WorkerProtocol.LimitsHeader].ToString() is { Length: > 0 } declared ? DeclaredLimits.Parse(declared) : [];
+        var instance = named?.Instance ?? $"worker-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+        var breakers = DeclaredBreakers.Parse(headers[WorkerProtocol.BreakersHeader].ToString(), service.Space, instance);
         var worker = named is null ? WorkerOf(request) : await named.AdmitAsync(WorkerOf(request), cancellation);
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
@@ -40,6 +43,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
             Kept = notes?.Kept,
             SendsReports = headers.ContainsKey(WorkerProtocol.ReportsHeader),
             Silence = named?.Silence,
+            Breakers = named is { AwaitsUpgrade: true } ? [] : breakers,
         };
         var end = new StreamEnd(call);
         await session.RunAsync(SendAsync, () => named is { WasSilent: true } ? new(IsOrderly: false) : end.Judge(), cancellation);
