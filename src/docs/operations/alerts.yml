@@ -80,7 +80,10 @@ groups:
         expr: actorcluster_breaker_state{state="closed"} == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.node }} does not call {{ $labels.breaker }}: actorcluster breaker list says why"
+          summary: >-
+            {{ $labels.node }} does not call {{ $labels.breaker }}.
+            {{- range printf "actorcluster_breaker_last_error{node=%q,breaker=%q}" $labels.node $labels.breaker | query }}
+            Its last error: {{ .Labels.error }}{{ end }}
       - alert: SagaStuck
         expr: max(actorcluster_sagas{status="stuck"}) > 0
         annotations:

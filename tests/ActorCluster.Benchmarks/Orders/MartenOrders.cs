@@ -53,7 +53,7 @@ public sealed class PaymentSaga : Wolverine.Saga
 public static class ChargeOrderHandler
 {
     public static async Task<OrderCharged> Handle(ChargeOrder command, Bank bank) =>
-        new(command.Id, await bank.ChargeAsync(idempotencyKey: command.Id, command.Total));
+        new(command.Id, await bank.ChargeAsync(idempotencyKey: command.Id, command.Total, CancellationToken.None));
 }
 
 public sealed partial class OrderDocuments : SingleStreamProjection<OrderDocument, string>

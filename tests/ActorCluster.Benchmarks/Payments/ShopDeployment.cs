@@ -49,17 +49,17 @@ internal sealed class ShopDeployment : IAsyncDisposable
         /// <summary>The orders whose money it has given back.</summary>
         public ConcurrentDictionary<string, bool> Refunds { get; } = [];
 
-        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
             await Task.Delay(Random.Shared.Next(LongestPauseMs));
-            var isAccepted = await base.ChargeAsync(idempotencyKey, total);
+            var isAccepted = await base.ChargeAsync(idempotencyKey, total, stop);
             await Task.Delay(Random.Shared.Next(LongestPauseMs));
             return isAccepted;
         }
 
-        public override async Task<bool> RefundAsync(string idempotencyKey)
+        public override async Task<bool> RefundAsync(string idempotencyKey, CancellationToken stop)
         {
-            var wasCharged = await base.RefundAsync(idempotencyKey);
+            var wasCharged = await base.RefundAsync(idempotencyKey, stop);
             if (wasCharged)
             {
                 Refunds[idempotencyKey] = true;

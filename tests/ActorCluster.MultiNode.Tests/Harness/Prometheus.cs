@@ -42,6 +42,10 @@ internal sealed class Prometheus : IAsyncDisposable
     public Task<string> WhenFiringAsync(string name) => Eventually.GetAsync($"the alert {name} fires", async () =>
         (await ReadAlertsAsync(name)).Find(alert => $"{alert["state"]}" == "firing")?["annotations"]!["summary"]!.ToString(), everyMs: 250);
 
+    /// <returns>The summary of an alert whose condition holds, although not yet for long enough.</returns>
+    public Task<string> WhenPendingAsync(string name) => Eventually.GetAsync($"the alert {name} is pending", async () =>
+        (await ReadAlertsAsync(name)).FirstOrDefault()?["annotations"]!["summary"]!.ToString(), everyMs: 250);
+
     /// <summary>Waits until the alert is neither firing nor pending.</summary>
     public Task WhenEndedAsync(string name) =>
         Eventually.HoldsAsync($"the alert {name} ends", async () => (await ReadAlertsAsync(name)).Count == 0);

@@ -17,6 +17,7 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Events;
 using ActorCluster.Machine;
@@ -179,6 +180,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = Replication.Given.Settings(Replication.Given.N1).Workflows.Limits }))),
         new(Nothing, Of(new ConnectWithLimits([], new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits }))),
         new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits, Defaults = 10 }))),
+        new(Nothing, Of(new ConnectWithBreakers([], new([], new(9, "n9") { Limits = new(1, 1, 1, 1, 1, 1) })))),
+        new(Nothing, Of(new MoveCircuit(9, "step", 0, CircuitStage.Open))),
         new(Nothing, Of(new ExpireClaims([new(Token, 0)]))),
         new(Nothing, Of(new StopWorker(9, HasStopped: false))),
         new(Nothing, Of(new DisconnectWorker(9, 0))),

@@ -118,10 +118,10 @@ public sealed class OrderCostTests : IAsyncLifetime
     /// <summary>A bank that responds at once would let the table store both events of an order together, but only sometimes.</summary>
     private sealed class WaitingBank(Func<Task> wait) : Template::Bank
     {
-        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
             await wait();
-            return await base.ChargeAsync(idempotencyKey, total);
+            return await base.ChargeAsync(idempotencyKey, total, stop);
         }
     }
 }

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 
-/// <summary>Stands for another company's payment API, which charges once for each idempotency key.</summary>
+/// <summary>
+/// Stands for another company's payment API, which charges once for each idempotency key. A real client passes the token to its HTTP call,
+/// returns a declined card as a result, and throws only if the bank has failed.
+/// </summary>
 public class Bank
 {
     private readonly HashSet<string> _refunded = [];
@@ -8,7 +11,7 @@ public class Bank
     /// <summary>The money that the bank keeps.</summary>
     public ConcurrentDictionary<string, uint> Charges { get; } = [];
 
-    public virtual Task<bool> ChargeAsync(string idempotencyKey, uint total)
+    public virtual Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
     {
         lock (_refunded)
         {
@@ -23,7 +26,7 @@ public class Bank
     }
 
     /// <summary>Gives a charge back, and declines it if it arrives again. Returns whether there was one.</summary>
-    public virtual Task<bool> RefundAsync(string idempotencyKey)
+    public virtual Task<bool> RefundAsync(string idempotencyKey, CancellationToken stop)
     {
         lock (_refunded)
         {

@@ -55,10 +55,11 @@ public class Payment : TaskOrchestrator<Bill, bool>
 public class Charge(Bank bank) : TaskActivity<Bill, bool>
 {
     public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) =>
-        bank.ChargeAsync(idempotencyKey: bill.OrderId, bill.Total);
+        bank.ChargeAsync(idempotencyKey: bill.OrderId, bill.Total, context.GetCancellationToken());
 }
 
 public class Refund(Bank bank) : TaskActivity<Bill, bool>
 {
-    public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) => bank.RefundAsync(bill.OrderId);
+    public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) =>
+        bank.RefundAsync(bill.OrderId, context.GetCancellationToken());
 }

@@ -6,12 +6,16 @@ using Microsoft.EntityFrameworkCore;
 /// <summary>The services that the program and its tests share.</summary>
 public static class Registration
 {
+    /// <summary>After five failures or timeouts in a row, an instance's circuit breaker opens, and only probes reach the bank.</summary>
+    private static readonly ActivityGuard BankGuard = new() { Timeout = TimeSpan.FromSeconds(10) };
+
     public static void AddOrders(this IServiceCollection services, string connectionString)
     {
         services.AddActorClusterService("orders", ReleaseDefaults.V0_10);   // owns the names below, and reports how it does
         services.AddAggregate<Order>();
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
-        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>());
+        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
+            .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);
         services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
         services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();

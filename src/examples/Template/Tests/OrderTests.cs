@@ -77,9 +77,9 @@ public sealed class OrderTests : IDisposable
 
         public TaskCompletionSource MayRespond { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
-            var isAccepted = await base.ChargeAsync(idempotencyKey, total);
+            var isAccepted = await base.ChargeAsync(idempotencyKey, total, stop);
             if (Charges.Count == 3)
             {
                 HasCharged.TrySetResult();

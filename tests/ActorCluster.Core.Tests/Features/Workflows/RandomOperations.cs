@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
@@ -67,6 +68,24 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         (StartWorkflow start, _) => start with { Tags = new Dictionary<string, string> { [WorkflowTags.Key] = $"{_rng.Between(0, 1)}" } },
         var (operation, _) => operation,
     };
+
+    /// <summary>The same, with breakers, their nodes' decisions and fallbacks.</summary>
+    public WorkflowOperation NextWithBreakers()
+    {
+        var circuits = rig.Ask<CircuitList>(new CircuitsQuery("n1")).Circuits;
+        var circuit = circuits.Count == 0 ? null : circuits[_rng.Between(0, circuits.Count - 1)].Circuit;
+        return (NextWithFlowControl(), _rng.Between(0, 11)) switch
+        {
+            (_, 0) when circuit is not null => new MoveCircuit(circuit.Worker, "step", circuit.Since, (CircuitStage)_rng.Between(0, 2)),
+            (ConnectWorker connect, > 1) => new ConnectWithBreakers([new("step", "b", 300, 1, 1, 1)], new([], connect.Worker)),
+            (CompleteWork { Kind: WorkKind.Turn } turn, > 6) => turn with { Events = [.. turn.Events.Select(WithFallback)] },
+            var (operation, _) => operation,
+        };
+
+        static WorkflowEvent WithFallback(WorkflowEvent action) => action.Kind == Kind.ActivityScheduled
+            ? action with { Tags = new Dictionary<string, string>(action.Tags?.ToDictionary() ?? []) { [WorkflowTags.Fallback] = "true" } }
+            : action;
+    }
 
     private LimitSettings AnyLimit() => new(
         _rng.Between(0, 3), _rng.Between(0, 3), _rng.Between(0, 2), _rng.Between(0, 2), _rng.Between(0, 1) == 0 ? "" : "$",

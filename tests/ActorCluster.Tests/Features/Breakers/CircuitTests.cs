@@ -1,19 +1,28 @@
 using ActorCluster.Breakers;
 using ActorCluster.Settings;
+using Akka.Actor;
 using Xunit;
 
 namespace ActorCluster.Tests.Breakers;
 
 /// <summary>The rules of a breaker that opens after 3 failures within 10 s, for 5 s, as transcripts; seconds in the first column.</summary>
-public class CircuitTests
+public class CircuitTests : PatientTestKit
 {
     private static readonly BreakerRule Rule = new(
         MaxFailures: 3, FailureWindow: TimeSpan.FromSeconds(10), CallTimeout: TimeSpan.FromSeconds(1), ResetAfter: TimeSpan.FromSeconds(5));
 
-    private Circuit circuit = new(Rule);
+    private readonly IActorRef _supervisor;
+    private Breaker _breaker;
+
+    public CircuitTests()
+        : base(HandScheduler.Hocon)
+    {
+        _supervisor = Sys.ActorOf(Props.Create<BreakersActor>());
+        _breaker = NewBreaker(Rule);
+    }
 
     [Fact]
-    public void Too_many_failures_open_it_and_a_probe_that_succeeds_closes_it() => Expect(
+    public Task Too_many_failures_open_it_and_a_probe_that_succeeds_closes_it() => ExpectAsync(
         """
         0 fail Closed
         1 fail Closed
@@ -26,7 +35,7 @@ public class CircuitTests
         """);
 
     [Fact]
-    public void A_probe_that_fails_opens_it_again() => Expect(
+    public Task A_probe_that_fails_opens_it_again() => ExpectAsync(
         """
         0 fail Closed
         0 fail Closed
@@ -38,7 +47,7 @@ public class CircuitTests
         """);
 
     [Fact]
-    public void Failures_older_than_the_window_are_forgotten() => Expect(
+    public Task Failures_older_than_the_window_are_forgotten() => ExpectAsync(
         """
         0 fail Closed
         1 fail Closed
@@ -48,7 +57,7 @@ public class CircuitTests
         """);
 
     [Fact]
-    public void A_probe_that_was_given_up_leaves_the_next_call_to_be_the_probe() => Expect(
+    public Task A_probe_that_was_given_up_leaves_the_next_call_to_be_the_probe() => ExpectAsync(
         """
         0 fail Closed
         0 fail Closed
@@ -59,27 +68,42 @@ public class CircuitTests
         """);
 
     [Fact]
-    public void What_was_let_in_by_an_earlier_state_changes_nothing_any_more()
+    public async Task What_was_let_in_by_an_earlier_state_changes_nothing_any_more()
     {
-        var early = circuit.Epoch;
-        Expect(
+        var early = _breaker.Circuit!;
+        await ExpectAsync(
             """
             0 fail Closed
             0 fail Closed
             0 fail Open
             5 call let in HalfOpen
             """);
-        circuit.Failed(early, At(6));
-        circuit.Succeeded(early, At(6));
-        Assert.Equal(BreakerState.HalfOpen, circuit.State);
-        Assert.Equal(1, circuit.Openings);
+        await FailAsync(early);
+        _breaker.Succeed(early);
+        Assert.Equal(BreakerState.HalfOpen, _breaker.Status().State);
+        Assert.Equal(1, _breaker.Status().Openings);
     }
 
     [Fact]
-    public void A_share_of_failures_opens_it_once_there_were_enough_calls()
+    public async Task Where_failures_count_in_a_row_a_success_forgets_them()
     {
-        circuit = new Circuit(Rule with { FailureRatio = 0.5, MinCalls = 6 });
-        Expect(
+        _breaker = NewBreaker(Rule with { CountsInARow = true, FailureWindow = TimeSpan.MaxValue });
+        await ExpectAsync(
+            """
+            0 fail Closed
+            0 fail Closed
+            1 succeed Closed
+            2 fail Closed
+            100 fail Closed
+            200 fail Open
+            """);
+    }
+
+    [Fact]
+    public async Task A_share_of_failures_opens_it_once_there_were_enough_calls()
+    {
+        _breaker = NewBreaker(Rule with { FailureRatio = 0.5, MinCalls = 6 });
+        await ExpectAsync(
             """
             0 fail Closed
             0 fail Closed
@@ -93,10 +117,10 @@ public class CircuitTests
     }
 
     [Fact]
-    public void A_share_counts_the_calls_within_the_window_alone()
+    public async Task A_share_counts_the_calls_within_the_window_alone()
     {
-        circuit = new Circuit(Rule with { FailureRatio = 0.5, MinCalls = 4 });
-        Expect(
+        _breaker = NewBreaker(Rule with { FailureRatio = 0.5, MinCalls = 4 });
+        await ExpectAsync(
             """
             0 succeed Closed
             0 succeed Closed
@@ -112,28 +136,28 @@ public class CircuitTests
     [InlineData(0.07, 100, 7)]
     [InlineData(0.1, 30, 3)]
     [InlineData(1, 3, 3)]
-    public void A_share_is_reached_when_it_is_met_exactly(double ratio, int calls, int failures)
+    public async Task A_share_is_reached_when_it_is_met_exactly(double ratio, int calls, int failures)
     {
-        circuit = new Circuit(Rule with { FailureRatio = ratio, MinCalls = calls });
+        _breaker = NewBreaker(Rule with { FailureRatio = ratio, MinCalls = calls });
         for (var i = 0; i < calls - failures; i++)
         {
-            circuit.Succeeded(circuit.Epoch, At(1));
+            _breaker.Succeed(_breaker.Circuit!);
         }
 
         for (var i = 0; i < failures; i++)
         {
-            Assert.Equal(BreakerState.Closed, circuit.State);
-            circuit.Failed(circuit.Epoch, At(1));
+            Assert.Equal(BreakerState.Closed, _breaker.Status().State);
+            await FailAsync(_breaker.Circuit!);
         }
 
-        Assert.Equal(BreakerState.Open, circuit.State);
+        Assert.Equal(BreakerState.Open, _breaker.Status().State);
     }
 
     [Fact]
-    public void Slow_calls_open_it_and_a_slow_probe_opens_it_again()
+    public async Task Slow_calls_open_it_and_a_slow_probe_opens_it_again()
     {
-        circuit = new Circuit(Rule with { SlowCall = TimeSpan.FromSeconds(1), SlowRatio = 0.5, MinCalls = 4 });
-        Expect(
+        _breaker = NewBreaker(Rule with { SlowCall = TimeSpan.FromSeconds(1), SlowRatio = 0.5, MinCalls = 4 });
+        await ExpectAsync(
             """
             0 slow Closed
             1 succeed Closed
@@ -147,10 +171,10 @@ public class CircuitTests
     }
 
     [Fact]
-    public void It_rests_twice_as_long_after_each_probe_that_fails_up_to_a_maximum()
+    public async Task It_rests_twice_as_long_after_each_probe_that_fails_up_to_a_maximum()
     {
-        circuit = new Circuit(Rule with { MaxFailures = 1, MaxResetAfter = TimeSpan.FromSeconds(15) });
-        Expect(
+        _breaker = NewBreaker(Rule with { MaxFailures = 1, MaxResetAfter = TimeSpan.FromSeconds(15) });
+        await ExpectAsync(
             """
             0 fail Open
             0 call refused for 5 s
@@ -171,10 +195,10 @@ public class CircuitTests
     }
 
     [Fact]
-    public void More_calls_than_it_allows_at_one_time_are_refused()
+    public async Task More_calls_than_it_allows_at_one_time_are_refused()
     {
-        circuit = new Circuit(Rule with { MaxConcurrent = 2 });
-        Expect(
+        _breaker = NewBreaker(Rule with { MaxConcurrent = 2 });
+        await ExpectAsync(
             """
             0 call let in Closed
             0 call let in Closed
@@ -186,17 +210,17 @@ public class CircuitTests
     }
 
     [Fact]
-    public void Isolated_it_refuses_all_calls_until_it_is_reset()
+    public async Task Isolated_it_refuses_all_calls_until_it_is_reset()
     {
-        var early = circuit.Epoch;
-        Expect(
+        var early = _breaker.Circuit!;
+        await ExpectAsync(
             """
             0 isolate Isolated
             100 call refused for 5 s
             """);
-        circuit.Succeeded(early, At(100));
-        circuit.Failed(early, At(100));
-        Expect(
+        _breaker.Succeed(early);
+        await FailAsync(early);
+        await ExpectAsync(
             """
             101 reset Closed
             101 call let in Closed
@@ -207,49 +231,62 @@ public class CircuitTests
             """);
     }
 
-    private static TimeSpan At(int seconds) => TimeSpan.FromSeconds(seconds);
+    private Breaker NewBreaker(BreakerRule rule) => new("bank", rule, Sys, _supervisor);
 
-    private void Expect(string transcript)
+    private Task FailAsync(Circuit circuit) => _breaker.FailAsync(new(circuit, "IOException", "down"));
+
+    private async Task ExpectAsync(string transcript)
     {
         foreach (var line in transcript.Split('\n', StringSplitOptions.TrimEntries))
         {
             var words = line.Split(' ');
-            var now = At(int.Parse(words[0]));
-            Assert.Equal(line, $"{words[0]} {words[1]} {Do(words[1], now)}");
+            ((HandScheduler)Sys.Scheduler).Advance(TimeSpan.FromSeconds(int.Parse(words[0])) - _breaker.Now);
+            Assert.Equal(line, $"{words[0]} {words[1]} {await (words[1] == "call" ? EnterAsync() : DoAsync(words[1]))}");
         }
     }
 
-    private string Do(string what, TimeSpan now)
+    private async Task<string> EnterAsync()
     {
+        await _breaker.RestartIfDueAsync();
+        try
+        {
+            _breaker.Enter();
+            return $"let in {_breaker.Status().State}";
+        }
+        catch (BreakerOpenException refusal)
+        {
+            return $"refused for {(refusal.RetryAt - Sys.Scheduler.Now).TotalSeconds} s";
+        }
+    }
+
+    private async Task<string> DoAsync(string what)
+    {
+        var circuit = _breaker.Circuit!;
         switch (what)
         {
-            case "call" when circuit.TryEnter(now):
-                return $"let in {circuit.State}";
-            case "call":
-                return $"refused for {circuit.RefusedFor(now).TotalSeconds} s";
             case "fail":
-                circuit.Failed(circuit.Epoch, now);
+                await FailAsync(circuit);
                 break;
             case "slow":
-                circuit.Failed(circuit.Epoch, now, isFailure: false, isSlow: true);
+                await _breaker.FailAsync(new(circuit, "slow calls", "slow") { IsFailure = false, IsSlow = true });
                 break;
             case "succeed":
-                circuit.Succeeded(circuit.Epoch, now);
+                _breaker.Succeed(circuit);
                 break;
             case "leave":
-                circuit.Leave();
+                _breaker.Leave();
                 break;
             case "isolate":
-                circuit.Isolate();
+                _breaker.Isolate();
                 break;
             case "reset":
-                circuit.Close();
+                _breaker.Reset();
                 break;
             default:
-                circuit.Abandoned(circuit.Epoch);
+                _breaker.NoteProbe(circuit, isInFlight: false);
                 break;
         }
 
-        return circuit.State.ToString();
+        return _breaker.Status().State.ToString();
     }
 }

@@ -60,7 +60,7 @@ internal static class ShopHost
 
         public void Release() => _delay?.Ended.TrySetResult();
 
-        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        public override async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
             if (_delay is { } delay && idempotencyKey.StartsWith(delay.Prefix, StringComparison.Ordinal))
             {
@@ -69,7 +69,7 @@ internal static class ShopHost
                 _held.TryRemove(idempotencyKey, out _);
             }
 
-            return await base.ChargeAsync(idempotencyKey, total);
+            return await base.ChargeAsync(idempotencyKey, total, stop);
         }
 
         private sealed record Delay(string Prefix, TaskCompletionSource Ended);
