@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Calls;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

@@ -1,6 +1,6 @@
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Calls;
 
 /// <summary>Applies the SDK's retry options to one call whose attempts our own code makes.</summary>
 internal sealed class OwnRetries

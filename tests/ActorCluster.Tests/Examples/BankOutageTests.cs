@@ -3,6 +3,7 @@ extern alias Template;
 using System.Collections.Concurrent;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;

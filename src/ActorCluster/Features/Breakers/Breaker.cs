@@ -51,7 +51,7 @@ internal sealed class Breaker
     /// <summary>Whether sagas or web hooks have called through it.</summary>
     public bool IsOfLeader { get; set; }
 
-    /// <summary>Set for a breaker whose calls run elsewhere. It is called when <see cref="Circuit"/> has changed.</summary>
+    /// <summary>Set if its calls run and are counted elsewhere. It is called when <see cref="Circuit"/> has changed.</summary>
     public Action? Follower { get; set; }
 
     /// <summary>The <see cref="CallFailure.Type"/> that has last opened it.</summary>
@@ -146,7 +146,7 @@ internal sealed class Breaker
         lock (_gate)
         {
             var before = State;
-            _succeeded++;
+            _succeeded += Follower is null ? 1 : 0;
             if (!circuit.IsOnTrial)
             {
                 circuit.Thresholds.AddSuccess(now);
@@ -163,9 +163,12 @@ internal sealed class Breaker
     {
         lock (_gate)
         {
-            _failed += failure.IsFailure ? 1 : 0;
-            _succeeded += failure.IsFailure ? 0 : 1;
-            _slow += failure.IsSlow ? 1 : 0;
+            if (Follower is null)
+            {
+                _failed += failure.IsFailure ? 1 : 0;
+                _succeeded += failure.IsFailure ? 0 : 1;
+                _slow += failure.IsSlow ? 1 : 0;
+            }
         }
 
         _supervisor.Tell(failure, ActorRefs.NoSender);
@@ -236,7 +239,7 @@ internal sealed class Breaker
         }
     }
 
-    /// <summary>For a breaker whose calls run, and are counted, elsewhere.</summary>
+    /// <summary>For a breaker with a <see cref="Follower"/>.</summary>
     public void SetCounts(int active, long succeeded, long failed)
     {
         lock (_gate)

@@ -132,6 +132,7 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
 
         public async Task ReportAsync(WorkerCircuit logged, int running)
         {
+            breaker.SetCounts(running, logged.Succeeded, logged.Failed);
             switch (breaker.Circuit)
             {
                 case { IsOnTrial: false } closed when logged.Stage == CircuitStage.Closed:
@@ -144,8 +145,6 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
                     await ReportProbeAsync(logged, trial);
                     break;
             }
-
-            breaker.SetCounts(running, logged.Succeeded, logged.Failed);
         }
 
         private async Task ReportFailuresAsync(WorkerCircuit logged, Circuit closed)
