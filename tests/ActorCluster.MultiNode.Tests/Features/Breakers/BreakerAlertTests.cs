@@ -1,3 +1,5 @@
+using ActorCluster.Client;
+using ActorCluster.Server.Nodes;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 
@@ -17,7 +19,7 @@ public sealed class BreakerAlertTests
         await File.WriteAllTextAsync(file, $$"""{ "name": "pay", "steps": [{ "name": "pay", "action": {{action}} }] }""");
         await ToolAsync(0, "saga", "start", file, "--endpoints", all);
 
-        using var client = new Client.ActorClusterClient(all);
+        using var client = new ActorClusterClient(all);
         var open = await Eventually.GetAsync("the breaker is open", async () =>
             (await client.Breakers.ListAsync()).Breakers.FirstOrDefault(breaker => breaker.Reason is not null));
         await using var prometheus = new Prometheus($"{cluster.Nodes.Single(node => $"{node.Name}" == open.Node).Http}");

@@ -126,7 +126,7 @@ public sealed partial class NodeMetricsSpec
         // This cluster has no TLS, spaces, services, workflows or tables, and repeats no step; other tests have them.
         string[] idle =
         [
-            "actorcluster_archive_lag_seconds", "actorcluster_archive_gap_age_seconds", "actorcluster_breaker_last_error",
+            "actorcluster_archive_lag_seconds", "actorcluster_archive_gap_age_seconds",
             "actorcluster_backup_age_seconds", "actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures",
             "actorcluster_spaces", "actorcluster_space_has_leader", "actorcluster_space_is_leader", "actorcluster_space_applied_index",
             "actorcluster_space_quota_bytes", "actorcluster_space_rate_limit", "actorcluster_space_writes_queued",
