@@ -23,11 +23,14 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
         {
             private readonly HttpClient _http = new() { BaseAddress = new(settings["Bank"]!) };
 
-            public async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+            public async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
             {
-                using var response = await _http.PostAsync($"charges/{Uri.EscapeDataString(idempotencyKey)}/{total}", null);
-                return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<bool>();
+                using var response = await _http.PostAsync($"charges/{Uri.EscapeDataString(idempotencyKey)}/{total}", null, stop);
+                return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<bool>(stop);
             }
+
+            public Task<bool> RefundAsync(string idempotencyKey, CancellationToken stop) =>
+                throw new NotSupportedException("this test cancels no order");
         }
         """;
 

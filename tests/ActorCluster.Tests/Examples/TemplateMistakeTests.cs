@@ -148,10 +148,10 @@ public sealed class TemplateMistakeTests : IDisposable
     {
         public TaskCompletionSource<string> Trace { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public override Task<bool> ChargeAsync(string idempotencyKey, uint total)
+        public override Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
             Trace.TrySetResult($"{Activity.Current?.TraceId} {Activity.Current?.ActivityTraceFlags}");
-            return base.ChargeAsync(idempotencyKey, total);
+            return base.ChargeAsync(idempotencyKey, total, stop);
         }
     }
 
