@@ -12,12 +12,16 @@ public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<Pu
     /// <summary>The ID of each workflow instance, in the order in which they were added.</summary>
     public IReadOnlyList<string> WorkflowIds { get; init; } = [];
 
+    /// <summary>The result of each <c>Forget</c>, in the order in which they were added. For a repeat, these are empty.</summary>
+    public IReadOnlyList<ForgetResult> Forgotten { get; init; } = [];
+
     internal static CommitResult Of(P.CommitRequest request, P.CommitResponse response)
     {
         var batches = response.Batches.Select(each => new PublishedBatch(each.FirstOffset, each.LastOffset, each.Duplicates));
         return new(response.Revision, response.IsRepeat, [.. batches], [.. request.Start.Select(start => start.Id)])
         {
             WorkflowIds = [.. request.StartWorkflows.Select(start => start.Id)],
+            Forgotten = [.. response.Forgotten.Select(ForgetResult.Of)],
         };
     }
 }

@@ -12,6 +12,7 @@ internal sealed class CommitSender(ClusterCalls calls)
         commit.RequireChecked(calls);
         var headers = commit.CollectHeaders(calls);
         var request = commit.ToRequest(calls.Values, headers);
+        HandlerLoads.In(calls.Space)?.RefuseOwnStream(request.Forget);
         HandlerLoads.In(calls.Space)?.Forget(commit.Batches);
         var bound = await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
         var repetition = commit.Loads is not null && commit.Count == commit.LoadCount ? Repetition.Read : commit.Repetition;

@@ -182,12 +182,14 @@ public static class DbContextServices
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         topics.ForEach(topic => ArgumentException.ThrowIfNullOrWhiteSpace(topic));
         var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
+        var followsErasures = typeof(TProjection).IsAssignableTo(typeof(IErasureProjection<TContext>));
         var parts = topics.ConvertAll(topic =>
             new ProjectionDefinition(typeof(TProjection), topics.Count == 1 ? name : $"{name}:{topic}", topic, spaces, Open)
             {
                 WholeName = name,
             });
         var maxLength = ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix);
+        maxLength -= followsErasures ? ProjectionErasures.Suffix.Length : 0;
         ArgumentOutOfRangeException.ThrowIfGreaterThan(parts.Max(part => part.Name.Length), maxLength, nameof(name));
         var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition) && Equals(each.ServiceKey, typeof(TContext)))
             .Select(each => (ProjectionDefinition)each.KeyedImplementationInstance!);
@@ -203,9 +205,13 @@ public static class DbContextServices
 
         static IEnumerable<string> NamesOf(ProjectionDefinition definition) => [definition.WholeName, definition.Name];
 
+        static Task EraseAsync(DbContext db, IServiceProvider scope, StreamErasure erasure, CancellationToken cancellation) =>
+            ((IErasureProjection<TContext>)scope.GetRequiredService<TProjection>()).EraseAsync((TContext)db, erasure, cancellation);
+
         ProjectionTable Open(ProjectionSite site) =>
             new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db, site.Topic))
             {
+                Erase = followsErasures ? EraseAsync : null,
                 Version = options.Version,
                 RebuildsAfterRestore = options.RebuildAfterRestore,
             };

@@ -72,13 +72,14 @@ internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
                 HeadersOfParts = received.Collector,
                 Loads = received.Batch.Calls is GroupCalls group ? new(group.Cluster, token) : null,
             };
-            var loads = new HandlerLoads(received.Space);
+            var loads = new HandlerLoads(received.Space, (received.Topic, received.Key));
             await loads.RecordAsync(() => commit.FillAsync(run)).ConfigureAwait(false);
             foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
             {
                 commit.Expect(topic, key, version);
             }
 
+            commit.IsEventErased = loads.HasErasedOwnStream;
             last = commit;
         }
     }

@@ -54,7 +54,9 @@ public static class ReceivedEventCommits
         var headers = commit.CollectHeaders(calls, received.Headers);
         var request = commit.ToRequest(calls.Values, headers);
         ids?.WriteInto(request, commit);
-        request.Acknowledge = new()
+
+        // The group has forgotten an erased event, and would refuse the commit with its acknowledgement.
+        request.Acknowledge = commit.IsEventErased ? null : new()
         {
             Topic = received.Topic,
             Group = received.Group,
@@ -65,7 +67,7 @@ public static class ReceivedEventCommits
             NextTicket = next?.Ticket ?? 0,
         };
         await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
-        var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
+        var attempts = new Attempts(calls, commit.IsEventErased ? commit.Repetition : Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {
             var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
@@ -92,13 +94,14 @@ public static class ReceivedEventCommits
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
         }
-        catch (ActorClusterException unknown) when (request.CancelWorkflows.Count > 0 && ErrorTexts.IsUnknownCommitPart(unknown))
+        catch (ActorClusterException unknown) when (request.CancelWorkflows.Count + request.Forget.Count > 0
+            && ErrorTexts.IsUnknownCommitPart(unknown))
         {
-            throw new ActorClusterException(ErrorCodes.Unavailable, "CancelWorkflow needs release 0.10: upgrade the nodes");
+            throw new ActorClusterException(ErrorCodes.Unavailable, "CancelWorkflow and Forget need release 0.10: upgrade the nodes");
         }
         finally
         {
-            next?.MayBeLost |= request.Acknowledge.NextTicket != 0 && (attempts.MayBeDone || cancellation.IsCancellationRequested);
+            next?.MayBeLost |= request.Acknowledge is { NextTicket: not 0 } && (attempts.MayBeDone || cancellation.IsCancellationRequested);
         }
     }
 }

@@ -84,6 +84,7 @@ public static class ActorClusterClientServices
                 var cache = state.Get<AggregateCache>();
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
                 HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
+                state.Get<HandlerLoads.Rules>().RefusesOwnErasure = NewDefaults.Of(provider).RefusesOwnErasure;
                 if (NewDefaults.Of(provider).RefusesUncheckedAppends)
                 {
                     state.Get<AppendGuard>().TurnOn(provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class)));

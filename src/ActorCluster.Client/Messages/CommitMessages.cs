@@ -7,7 +7,10 @@ internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
     CommitSagaBody[]? Start = null, CommitWorkflowBody[]? StartWorkflows = null,
     StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null,
-    RaiseEventBody[]? RaiseEvents = null, CancelDelayedBody[]? CancelDelayed = null, CancelWorkflowBody[]? CancelWorkflows = null);
+    RaiseEventBody[]? RaiseEvents = null, CancelDelayedBody[]? CancelDelayed = null, CancelWorkflowBody[]? CancelWorkflows = null,
+    ForgetBody[]? Forget = null);
+
+internal sealed record ForgetBody(string Topic, string Key, string[]? WorkflowIds = null);
 
 internal sealed record RaiseEventBody(string Id, string Name, JsonElement? Data = null);
 

@@ -61,7 +61,14 @@ internal sealed record ServiceAccepted(string Service);
 /// <param name="Instance">The ID in its instance's reports.</param>
 /// <param name="Defaults">The minor number of the release whose defaults new workflows get; 0 for those up to 0.9.</param>
 /// <param name="SilenceTimeoutMs">As in <see cref="InstanceReport"/>.</param>
-internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Defaults, long SilenceTimeoutMs);
+internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Defaults, long SilenceTimeoutMs)
+{
+    public const long MinKeepCompletedMs = 60_000;
+    public const long MaxKeepCompletedMs = 36_500 * 86_400_000L;
+
+    /// <summary>How long the completed instances of its workflows stay; 0 if the service does not say.</summary>
+    public long KeepCompletedMs { get; init; }
+}
 
 /// <summary>A handler, worker, table, outbox or inbox of an instance.</summary>
 /// <param name="Kind">handler, worker, table, outbox, inbox or spaces.</param>

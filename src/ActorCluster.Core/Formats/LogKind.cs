@@ -94,4 +94,5 @@ internal static class LogKind
     public const int CancelInCommit = 2010; // passes over a missing instance, and is skipped when the commit is repeated
     public const int DismissFailure = 2011;
     public const int WorkerBreakers = 2020; // a worker with its declared breakers, or its node's decision on one of them
+    public const int Forget = 2040;
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Links;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
@@ -33,6 +34,11 @@ internal sealed class CommitRecorder(RuleContext context, string? workflowId = n
             case SettleEvents { Outcome: Settlement.Acknowledge, UpTo: < 1, Offsets: [var offset] } settle
                 when result is TopicChanged { Count: 1 }:
                 _parts.Add(new HandledPart(settle.Topic, offset, settle.Group));
+                break;
+            case ForgetStream:
+                // A handler may have forgotten its own event, and an erased event has no links.
+                _parts.RemoveAll(part => part is HandledPart(var topic, var offset, _)
+                    && context.Get<EventStore>().TopicOf(topic).Log.Find(offset) is { IsErased: true });
                 break;
             case ScheduleOperation schedule:
                 _parts.Add(new SchedulePart(schedule.Name));

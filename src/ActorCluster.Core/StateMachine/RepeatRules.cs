@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Records;
@@ -31,6 +32,7 @@ internal static class RepeatRules
         RaiseEvent = 6,
         CancelDelayed = 7,
         CancelWorkflow = 8,
+        Forget = 9,
     }
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
@@ -43,7 +45,7 @@ internal static class RepeatRules
     public static Operation? Unchecked(Operation operation) => operation switch
     {
         Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
-        RequireStreamVersion or RaiseWorkflowEvent => operation,
+        RequireStreamVersion or RaiseWorkflowEvent or ForgetStream => operation,
         _ => operation as StartWorkflow,
     };
 
@@ -66,7 +68,7 @@ internal static class RepeatRules
             {
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
-                StartWorkflow or RaiseWorkflowEvent or CancelDelayed when isRepeat => new SkippedWrite(PutResult.Plain),
+                StartWorkflow or RaiseWorkflowEvent or CancelDelayed or ForgetStream when isRepeat => new SkippedWrite(PutResult.Plain),
                 CancelWorkflow { IsInCommit: true } when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
@@ -116,7 +118,7 @@ internal static class RepeatRules
     }
 
     private static bool Writes(Operation operation) =>
-        operation is Put or DeleteRange or StartSaga or StartWorkflow or RaiseWorkflowEvent or CancelDelayed
+        operation is Put or DeleteRange or StartSaga or StartWorkflow or RaiseWorkflowEvent or CancelDelayed or ForgetStream
             or CancelWorkflow { IsInCommit: true }
         || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
@@ -163,6 +165,10 @@ internal static class RepeatRules
                 case CancelDelayed cancel:
                     effects.Octet((byte)Effect.CancelDelayed);
                     effects.Number((long)StableId.Of([cancel.Topic, cancel.Key, cancel.Type]));
+                    break;
+                case ForgetStream forget:
+                    effects.Octet((byte)Effect.Forget);
+                    effects.Number((long)StableId.Of([forget.Topic, forget.Key, .. forget.WorkflowIds]));
                     break;
                 case CancelWorkflow { IsInCommit: true } cancel:
                     effects.Octet((byte)Effect.CancelWorkflow);

@@ -8,6 +8,7 @@ namespace ActorCluster.Core.Storage;
 ///                                                           163–175 workflows        224–231 Kafka        240–242 the archive
 ///                                                           139–142, 250 links       252–253 derived IDs
 ///                                                           247–249 imports         214–215 services
+///                                                           222–223, 238 workflows  235 services         236–237, 239 erasures
 /// </code>
 /// Backups copy tables from <see cref="FirstPortable"/> on row by row. Lower ones have records of their own, as in earlier releases.
 /// </summary>

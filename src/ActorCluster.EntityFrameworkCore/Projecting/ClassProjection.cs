@@ -34,10 +34,15 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
     public bool RebuildsAfterRestore { get; init; }
 
+    /// <summary>Null unless the class reacts to erasures.</summary>
+    public EraseCall? Erase { get; init; }
+
     public override bool RepairsItself => RebuildsAfterRestore;
 
     /// <summary>A rebuild in one transaction shows no progress.</summary>
     public override TimeSpan StuckTimeout => TimeSpan.FromMinutes(2);
+
+    private ProjectionErasures? Erasures => Erase is null ? null : new(this, Erase);
 
     public override bool IsOfOtherBuild(ProjectionProgress progress) => progress.Position > 0 && Version > VersionOf(progress.Owner);
 
@@ -46,6 +51,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     {
         var counts = Shared is null || await Shared.IsMarkedAsync(Database, cancellation).ConfigureAwait(false);
         var progress = await base.ReadProgressAsync(cancellation).ConfigureAwait(false);
+        progress = Erasures is { } erasures ? await erasures.AddToAsync(progress, cancellation).ConfigureAwait(false) : progress;
         return counts && !SharedRow.IsMark(progress.Position) ? progress : progress with { Position = 0, PublishedAtUnixMs = null };
     }
 
@@ -65,6 +71,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             return null;
         }
 
+        await (Erasures?.PrepareAsync(hasRows: stored.Position > 0, cancellation) ?? Task.CompletedTask);
         var owner = NewOwner();
         var taken = await Database.UseAsync(db => Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == stored.Owner)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation));
@@ -75,7 +82,8 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         }
 
         await Source.RequireAsync(progress, cancellation);
-        return new Run(this, progress);
+        ProjectionRun run = new Run(this, progress);
+        return Erasures is { } erasures ? new ErasingRun(this, erasures, run) : run;
     }
 
     public override async Task RequireEventsAsync(long from, CancellationToken cancellation)
@@ -96,7 +104,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     private static int VersionOf(Guid owner) => OwnerTag.Of(owner) is var tag && tag >> 32 == VersionTag >> 32 ? (int)tag : 0;
 
     /// <summary>Runs a change if the fence updates the projection's row, which <paramref name="written"/> then finds.</summary>
-    private static Task<bool> InTransactionAsync(
+    public Task<bool> InTransactionAsync(
         DbContext db, string subject, Func<Task<bool>> fence, Func<Task> change, IQueryable<ProjectionRow> written,
         CancellationToken cancellation)
     {
@@ -115,6 +123,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
                 return false;
             }
 
+            await (Erase is null ? Task.CompletedTask : SqliteBytes.OverwriteDeletedAsync(db, cancellation)).ConfigureAwait(false);
             await change().ConfigureAwait(false);
             return true;
         }
@@ -192,9 +201,14 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     {
         var starts = await StartsAsync(from, cancellation).ConfigureAwait(false);
         await (Shared?.GetOrAddAsync(Database, cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
+        List<(ProjectionErasures Erasures, long Last)> needless = [];
         foreach (var (part, _) in starts)
         {
             await part.GetOrAddAsync(cancellation).ConfigureAwait(false);
+            if (part.Erasures is { } erasures)
+            {
+                needless.Add((erasures, await erasures.PrepareAsync(hasRows: true, cancellation).ConfigureAwait(false)));
+            }
         }
 
         var owner = NewOwner();
@@ -215,6 +229,11 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
             async Task ChangeAsync()
             {
+                foreach (var (erasures, last) in needless)
+                {
+                    await erasures.SaveAsync(db, last, cancellation).ConfigureAwait(false);
+                }
+
                 await (reset == Reset.Positions ? Task.CompletedTask : ClearAsync(db, services, cancellation)).ConfigureAwait(false);
                 foreach (var (part, position) in reset == Reset.Replay ? starts : [])
                 {

@@ -11,7 +11,7 @@ internal sealed record ProjectionProgress(Guid Identity, Guid Owner, long Positi
 {
     public static ProjectionProgress Start { get; } = new(Guid.Empty, Guid.Empty, Position: 0, PublishedAtUnixMs: null);
 
-    /// <summary>The last erasure that the rows have followed; null for a projection's class, which follows none.</summary>
+    /// <summary>The last erasure that the rows have followed; null for a projection's class that follows none.</summary>
     public long? Erasure { get; init; }
 
     /// <summary>The tenant of the space's name whose rows these are; null in the default space.</summary>

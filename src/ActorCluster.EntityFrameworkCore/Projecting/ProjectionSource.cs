@@ -18,6 +18,9 @@ internal sealed record TopicEnd(long LastOffset)
     /// <summary>Changes with each erasure; null with nodes before release 0.8.</summary>
     public long? LastErasure { get; init; }
 
+    /// <summary>Whether the nodes list new erasures in their order, which release 0.9 does not.</summary>
+    public bool HasFeed { get; init; }
+
     /// <summary>When the space's name passed to its present tenant; null in the default space.</summary>
     public long? Tenant { get; init; }
 
@@ -42,6 +45,7 @@ internal sealed class ProjectionSource(IActorCluster cluster, string topic)
             HasTime = reply?.LastOffset is not null,
             LastAtUnixMs = reply?.LastAtUnixMs,
             LastErasure = reply?.LastErasure,
+            HasFeed = reply?.HasFeed == true,
             Tenant = calls?.Binding?.Incarnation?.TenantSinceUnixMs,
         };
     }

@@ -29,7 +29,10 @@ internal sealed partial class WorkerConnection(IServiceProvider services, ILogge
     /// <summary>For the next stream; null unless the host is a named service.</summary>
     public WorkerIdentity? Identity => _service is null
         ? null
-        : new(_claims!.Next(isFirst: !_wasAccepted), _service.Instance, _service.Defaults.ForWorkflows, _service.SilenceTimeoutMs);
+        : new(_claims!.Next(isFirst: !_wasAccepted), _service.Instance, _service.Defaults.ForWorkflows, _service.SilenceTimeoutMs)
+        {
+            KeepCompletedMs = (long)(_service.Options.KeepCompletedWorkflows?.TotalMilliseconds ?? 0),
+        };
 
     /// <summary>The SDK connects while the host still starts. A worker that takes names over waits for the other services.</summary>
     public Task WhenAllowed => _claims is { HasTakeovers: true } ? Task.WhenAny(_asked.Task, _claims.WhenStarted) : Task.CompletedTask;

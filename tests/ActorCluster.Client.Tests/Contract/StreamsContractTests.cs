@@ -101,6 +101,30 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.Equal("100", $"{(await cluster.Keys.GetAsync(Name))!.Value}");
     }
 
+    [Theory, BothTransports]
+    public async Task A_forgetting_waits_for_a_workflow_and_a_retry_does_not_bring_the_stream_back(Transport transport)
+    {
+        var cluster = Over(transport);
+        await cluster.Streams.UpdateAsync<Account>(Name, "ann", "request", _ => [new Deposited(5)]);
+        await cluster.CommitAsync(new AtomicCommit().Append(Name, "ann", 1, new Deposited(1)).Put(Name, "1"));
+        await cluster.CommitAsync(new AtomicCommit().Append(Name, "bob", 0, new Deposited(1)).StartWorkflow(Name, id: Name));
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.Streams.ForgetAsync(Name, "bob"));
+        await AssertRefusedAsync(ErrorCodes.Conflict, () => cluster.Streams.ForgetAsync(Name, "ann", [Name]));
+        await AssertRefusedAsync(ErrorCodes.Invalid, () => cluster.Streams.ForgetAsync(Name, "ann", ["@entity@key"]));
+        await AssertRefusedAsync(ErrorCodes.NotFound, () => cluster.Streams.ForgetAsync($"{Name}-missing", "ann"));
+        var both = new AtomicCommit().Forget(Name, "ann").Append(Name, "ann", null, new Deposited(1));
+        await AssertRefusedAsync(ErrorCodes.Invalid, () => cluster.CommitAsync(both));
+
+        var commit = new AtomicCommit().Forget(Name, "ann").Delete(Name).Append($"{Name}-gone", "ann", 0, new Closed());
+        var result = await cluster.CommitAsync(commit);
+
+        Assert.True(result is { Batches: [{ FirstOffset: 1 }], Forgotten: [{ ErasedEvents: 2, HasKeyWrites: true, ArchivedUntil: null }] });
+        Assert.True(await cluster.CommitAsync(commit) is { IsRepeat: true, Forgotten: [{ ErasedEvents: 0 }] });
+        await AssertRefusedAsync(
+            ErrorCodes.Invalid, () => cluster.Streams.UpdateAsync<Account>(Name, "ann", "request", _ => [new Deposited(5)]));
+        Assert.Equal("bob", (await cluster.Topics.ReadAsync(Name).SingleAsync()).Key);
+    }
+
     private sealed record Deposited(int Amount);
 
     [EventType("account.withdrawn")]

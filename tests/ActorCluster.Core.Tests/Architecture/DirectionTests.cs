@@ -18,7 +18,7 @@ public sealed class DirectionTests
     private static readonly string[][] CoreFeatures =
     [
         ["Audit", "Events", "Services"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"],
-        ["Spaces", "Timelines"],
+        ["Forgetting", "Spaces", "Timelines"],
     ];
 
     private static readonly string[][] Client =

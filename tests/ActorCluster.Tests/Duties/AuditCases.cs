@@ -138,6 +138,7 @@ internal static class AuditCases
         DeleteGroup | group.delete t/none
         AcceptLoss | loss.accept none from 1 to 1
         EraseStream | stream.erase none
+        ForgetStream | stream.forget none
         ShapeTopic | topic.c*
         DeleteRecords | topic.delete-records none/0 before -1
         AbortTransaction | topic.abort-transaction none/none

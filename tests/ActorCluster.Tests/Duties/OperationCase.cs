@@ -5,6 +5,7 @@ using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kafka.Offsets;
@@ -113,6 +114,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, WireOperations.Of(LogKind.RaiseInCommit, WorkflowCoding.Encode(new RaiseWorkflowEvent("none", "e", null)).Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
         new(Nothing, Of(new EraseStream("none", "k"))),
+        new(Nothing, WireOperations.Of(LogKind.Forget, new ForgetStream("none", "k", []).Encode().Span)),
     ];
 
     private static OperationCase[] OfKafka() =>
@@ -209,6 +211,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SubscriptionKinds.ToWire(new DeleteSubscription("in", "g"))),
         new(Data, Of(new RegisterService(new("default", "s")))),
         new(Data, Of(new ClaimNames("s", [new(NameKind.Group, "t", "g")], []))),
+        new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000))),
         new(Nothing, Of(new ReleaseNames("s"))),
         new(Nothing, Of(new RetireService(new("default", "s")))),
         new(Data, SpaceKinds.ToWire(new PutForward(Rule))),

@@ -22,6 +22,13 @@ public sealed class ActorClusterServiceOptions
     /// </summary>
     public TimeSpan UnreadyDelay { get; set; }
 
+    /// <summary>
+    /// How long the completed instances of this service's workflows stay, also those that have completed already. From a minute to 100
+    /// years. Null, the default, leaves them to the nodes' <c>keep-ended</c>. An instance stays longer while it has a problem, an open
+    /// activity or a running child. The ID of an instance that is gone can be started again.
+    /// </summary>
+    public TimeSpan? KeepCompletedWorkflows { get; set; }
+
     internal List<NameAgreement> Agreements { get; } = [];
 
     /// <summary>Lets this service serve names that another one owns. Each event or call then goes to either of the two.</summary>
@@ -57,6 +64,10 @@ public sealed class ActorClusterServiceOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SilenceTimeout, TimeSpan.FromMilliseconds(InstanceReport.MaxSilenceTimeoutMs));
         ArgumentOutOfRangeException.ThrowIfLessThan(UnreadyDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(UnreadyDelay, TimeSpan.FromHours(1));
+        if (KeepCompletedWorkflows is { TotalMilliseconds: < WorkerIdentity.MinKeepCompletedMs or > WorkerIdentity.MaxKeepCompletedMs })
+        {
+            throw new ArgumentOutOfRangeException(nameof(KeepCompletedWorkflows), KeepCompletedWorkflows, "give a minute to 100 years");
+        }
     }
 
     private ActorClusterServiceOptions Agree(string service, bool isTakeover, string[] names)

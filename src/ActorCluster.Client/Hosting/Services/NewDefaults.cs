@@ -23,6 +23,9 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>The client refuses to change an aggregate without a decision, and to put a declared event into another topic.</summary>
     public bool RefusesUncheckedAppends => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>A handler cannot erase the stream of its own event outside its commit.</summary>
+    public bool RefusesOwnErasure => Release >= ReleaseDefaults.V0_10;
+
     /// <summary>The start fails unless each registered aggregate takes or ignores each of its declared events.</summary>
     public bool RequiresEachEvent => Release >= ReleaseDefaults.V0_10;
 

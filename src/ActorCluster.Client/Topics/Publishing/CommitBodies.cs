@@ -24,7 +24,8 @@ internal static class CommitBodies
         commit.Acknowledge is { } held ? new(held.Topic, held.Group, held.Member, held.Generation, held.Offset, held.Delivery) : null,
         Items(commit.RaiseEvents, raise => new RaiseEventBody(raise.Id, raise.Name, JsonOf(raise.Data))),
         Items(commit.CancelDelayed, delayed => new CancelDelayedBody(delayed.Topic, delayed.Key, Given(delayed.Type))),
-        Items(commit.CancelWorkflows, cancel => new CancelWorkflowBody(cancel.Id, Given(cancel.Reason)))));
+        Items(commit.CancelWorkflows, cancel => new CancelWorkflowBody(cancel.Id, Given(cancel.Reason))),
+        Items(commit.Forget, stream => new ForgetBody(stream.Topic, stream.Key, Items(stream.WorkflowIds, id => id)))));
 
     private static ConditionBody BodyOf(KeyCondition condition) => new(
         TextOf(condition.Key),

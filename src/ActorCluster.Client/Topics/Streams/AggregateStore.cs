@@ -50,6 +50,10 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
     public Task<long> EraseAsync(string key, CancellationToken cancellationToken = default) =>
         streams.EraseAsync(topic, key, cancellationToken);
 
+    public Task<ForgetResult> ForgetAsync(
+        string key, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default) =>
+        streams.ForgetAsync(topic, key, workflowIds, cancellationToken);
+
     private static Func<T?, Task<IEnumerable<object>>> AsAsync(Func<T?, IEnumerable<object>> decide)
     {
         ArgumentNullException.ThrowIfNull(decide);

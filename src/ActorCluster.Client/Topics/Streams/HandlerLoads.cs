@@ -4,13 +4,17 @@ namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>The versions of the streams that one run of a handler has loaded. Its commit expects them when it appends.</summary>
 /// <param name="space">The space of the handler's commit.</param>
-internal sealed class HandlerLoads(string? space)
+/// <param name="own">The stream of the handler's event.</param>
+internal sealed class HandlerLoads(string? space, (string Topic, string Key) own)
 {
     private static readonly AsyncLocal<HandlerLoads?> s_current = new();
 
     private readonly ConcurrentDictionary<(string Topic, string Key), long> _versions = new();
     private readonly string _space = space ?? SpaceScope.Default;
     private volatile bool _hasEnded;
+
+    /// <summary>Whether the handler has erased the stream of its event outside its commit.</summary>
+    public bool HasErasedOwnStream { get; private set; }
 
     /// <summary>Null unless the calling flow belongs to a running handler of that space.</summary>
     public static HandlerLoads? In(string? space) =>
@@ -26,6 +30,28 @@ internal sealed class HandlerLoads(string? space)
         finally
         {
             _hasEnded = true;
+        }
+    }
+
+    public void NoteErasure(string topic, string key) => HasErasedOwnStream |= (topic, key) == own;
+
+    /// <exception cref="InvalidOperationException">It is the stream of the handler's event.</exception>
+    public void RefuseOwnStream(string topic, string key)
+    {
+        if ((topic, key) == own)
+        {
+            throw new InvalidOperationException(
+                $"the handler would erase its own event of topic '{topic}' before its commit, which a crash could then lose: "
+                + "call Forget on the event's Commit");
+        }
+    }
+
+    /// <inheritdoc cref="RefuseOwnStream(string, string)"/>
+    public void RefuseOwnStream(IEnumerable<Wire.Commits.StreamToForget> streams)
+    {
+        foreach (var stream in streams)
+        {
+            RefuseOwnStream(stream.Topic, stream.Key);
         }
     }
 
@@ -63,4 +89,10 @@ internal sealed class HandlerLoads(string? space)
         .Where(batch => batch is { Delay: null, DeliverAt: null })
         .SelectMany(batch => batch.Events, (batch, each) => (batch.Topic, each.Key))
         .Distinct();
+
+    /// <summary>What a host's defaults ask of its client. It is set before the client is used.</summary>
+    public sealed class Rules
+    {
+        public bool RefusesOwnErasure { get; set; }
+    }
 }

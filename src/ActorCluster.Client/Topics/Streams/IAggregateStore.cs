@@ -62,4 +62,8 @@ public interface IAggregateStore<T>
 
     /// <inheritdoc cref="IStreamsClient.EraseAsync"/>
     Task<long> EraseAsync(string key, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="IStreamsClient.ForgetAsync"/>
+    Task<ForgetResult> ForgetAsync(string key, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ForgetAsync)}");
 }

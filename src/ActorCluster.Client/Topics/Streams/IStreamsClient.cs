@@ -91,5 +91,23 @@ public interface IStreamsClient
     /// removes them from its files. The erasure counts as a version, so a writer that loaded the stream before gets a conflict.
     /// </summary>
     /// <returns>How many events were erased.</returns>
+    /// <remarks>It purges no workflow. A handler removes the stream of its own event with its commit's <c>Forget</c>.</remarks>
     Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// In one commit, erases a stream and purges the workflow instances that are linked to its events, with their children. Each node then
+    /// removes both from its files, and a restore from the archive repeats it. Other streams stay. For 7 days, an update that repeats a
+    /// request ID of the stream's last 1,000 events is refused.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key. One without events is no error.</param>
+    /// <param name="workflowIds">Further instances to purge, such as those that a client has started directly; null for none.</param>
+    /// <param name="cancellationToken">Gives up. The stream may be forgotten nevertheless.</param>
+    /// <exception cref="ActorClusterException">
+    /// With <see cref="ErrorCodes.Conflict"/>: an instance runs, or has a problem or an open activity. The message names it.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">It is the stream of the calling handler's event: use the handler's commit.</exception>
+    Task<ForgetResult> ForgetAsync(
+        string topic, string key, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ForgetAsync)}");
 }

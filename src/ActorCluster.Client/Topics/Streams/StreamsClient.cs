@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
 
 namespace ActorCluster.Client.Topics.Streams;
 
@@ -80,10 +82,42 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
 
     public async Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default)
     {
-        HandlerLoads.In(calls.Space)?.Forget(topic, key);
+        var handler = HandlerLoads.In(calls.Space);
+        if (calls.State.Get<HandlerLoads.Rules>().RefusesOwnErasure)
+        {
+            handler?.RefuseOwnStream(topic, key);
+        }
+
+        handler?.Forget(topic, key);
         var request = new ApiRequest(HttpMethod.Delete, StreamPages.PathOf(topic, key));
         var response = await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
-        return response.GetProperty("erased").GetInt64();
+        var erased = response.GetProperty("erased").GetInt64();
+        if (erased > 0)
+        {
+            handler?.NoteErasure(topic, key);
+        }
+
+        return erased;
+    }
+
+    public async Task<ForgetResult> ForgetAsync(
+        string topic, string key, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default)
+    {
+        var request = new CommitRequest { Forget = { ToForget(topic, key, workflowIds) } };
+        HandlerLoads.In(calls.Space)?.RefuseOwnStream(topic, key);
+        HandlerLoads.In(calls.Space)?.Forget(topic, key);
+        var attempts = new Attempts(calls, Repetition.OnlyIfNotDone) { Call = CommitCall.Route };
+        var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        return ForgetResult.Of(response.Forgotten[0]);
+    }
+
+    public static StreamToForget ToForget(string topic, string key, IEnumerable<string>? workflowIds)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        var ids = workflowIds?.Select(id => EventWire.Checked(id)) ?? [];
+        return new() { Topic = EventWire.Checked(topic), Key = EventWire.Checked(key), WorkflowIds = { ids } };
     }
 
     private static LoadedStream<T> OrNew<T>(LoadedStream<T?> loaded)

@@ -35,6 +35,8 @@ public sealed partial class EventStore
     /// <summary>All erasures after this index are deletions of topics; null if that is not known. It is not replicated or stored.</summary>
     internal long? OnlyDeletionsAfter { get; set; }
 
+    internal Cleanup.ErasedRows ErasedRows { get; } = new();
+
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format
     {

@@ -21,7 +21,7 @@ internal static class EventTables
     /// <summary>Topic, due time, number → a publish of one event.</summary>
     public static readonly Table Delayed = new(132);
 
-    /// <summary>The two rows of <see cref="Erasures"/>.</summary>
+    /// <summary>The rows of <see cref="Erasures"/>.</summary>
     public static readonly Table LastErasure = new(133);
 
     /// <summary>Topic, hash of an erased key → its version after the erasure.</summary>
@@ -41,4 +41,7 @@ internal static class EventTables
 
     /// <summary>Topic, offset → nothing. These events had only a key of one byte, so their erasure has not shortened them.</summary>
     public static readonly Table Unshortened = new(251);
+
+    /// <summary>Topic, entry, hash of a key → version and last offset. See <see cref="Streams.ErasureFeed"/>.</summary>
+    public static readonly Table ErasureFeed = new(239);
 }

@@ -11,6 +11,7 @@ internal static class ServiceCoding
         Retire = 2,
         Claim = 3,
         Release = 4,
+        Keep = 5,
     }
 
     public static ReadOnlyMemory<byte> Encode(ServiceOperation operation)
@@ -36,6 +37,11 @@ internal static class ServiceCoding
                 writer.Octet((byte)Verb.Release);
                 writer.Text(release.Service);
                 break;
+            case KeepWorkflows keep:
+                writer.Octet((byte)Verb.Keep);
+                writer.List(keep.Workflows, ServedName.Write);
+                writer.Number(keep.PeriodMs);
+                break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
         }
@@ -53,6 +59,7 @@ internal static class ServiceCoding
             Verb.Retire => new RetireService(ServiceId.Read(ref reader)),
             Verb.Claim => new ClaimNames(reader.Text(), reader.List(ServedName.Read), reader.List(ReadAgreement)),
             Verb.Release => new ReleaseNames(reader.Text()),
+            Verb.Keep => new KeepWorkflows(reader.List(ServedName.Read), reader.Number()),
             var other => throw new FormatException($"a change of a service has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a service has an unknown part");

@@ -117,7 +117,7 @@ internal sealed record ExpireWorker(long Id, long Renewals) : WorkflowOperation
     }
 }
 
-/// <summary>Does what is due at the entry's time. Ended instances stay for ever if <paramref name="KeepEndedMs"/> is 0.</summary>
+/// <summary>Does what is due at the entry's time. <paramref name="KeepEndedMs"/> is the node's setting; 0 for ever.</summary>
 internal sealed record AdvanceWorkflows(long KeepEndedMs) : WorkflowOperation
 {
     protected override int Change(WorkflowStore workflows) => WorkflowTimes.Advance(workflows, KeepEndedMs);

@@ -25,6 +25,8 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
         Redelivery = rules.Redelivery(context, Work);
         Blocked = new(context, Work, Totals);
         Declarations = new(context.Store, Totals, Work);
+        Index = new(context, Totals);
+        Retention = new(this);
         Inboxes = new(this);
         Lifecycle = rules.Lifecycle(this);
         Entities = rules.EntityMail(this);
@@ -44,6 +46,10 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     public Totals Totals { get; }
 
     public InstanceTable Instances { get; }
+
+    public InstanceIndex Index { get; }
+
+    public InstanceRetention Retention { get; }
 
     public Dispatcher Work { get; }
 

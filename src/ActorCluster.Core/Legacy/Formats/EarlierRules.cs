@@ -55,6 +55,18 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>A failed workflow instance is no problem for an operator.</summary>
     public bool ListsNoFailures => agreedFormat < LogFormat.Services;
 
+    /// <summary>Instances are not indexed by name, tag or parent.</summary>
+    public bool OmitsInstanceIndex => agreedFormat < LogFormat.Services;
+
+    /// <summary>Retention also purges an instance that has a problem, an open activity or a running child.</summary>
+    public bool PurgesEveryEndedInstance => agreedFormat < LogFormat.Services;
+
+    /// <summary>A topic does not list its erasures in their order.</summary>
+    public bool OmitsErasureFeed => agreedFormat < LogFormat.Services;
+
+    /// <summary>The state does not record its last purge of a workflow instance.</summary>
+    public bool OmitsLastPurge => agreedFormat < LogFormat.Services;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
+using ActorCluster.EntityFrameworkCore.Tables;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -25,9 +26,11 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     private static readonly Backoff RetryPauses = Backoff.OfMilliseconds(1000, 60_000);
 
     private readonly long _startedAt = table.Local.Time.GetTimestamp();
+    private readonly SqliteBytes _bytes = new(table.Database);
     private readonly RowChecker<T> _checker = new(table, refresher.Progress.Position);
     private bool _hasApplied;
     private long? _noticedErasure;
+    private bool _hasFeed;
 
     /// <summary>The erasure that the running pass over the erased keys will have followed, and its next page.</summary>
     private (long Erasure, string From)? _erasurePass;
@@ -54,6 +57,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     public override void Notice(ProjectionProgress stored, TopicEnd end)
     {
+        _hasFeed = end.HasFeed;
         if (end.LastErasure != _noticedErasure)
         {
             _noticedErasure = end.LastErasure;
@@ -84,7 +88,11 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         return await RefreshAsync(new([.. keys.Union(due)], Progress.After(events[^1])) { Events = events }, cancellation);
     }
 
-    public override Task ReleaseAsync() => refresher.Session.CloseAsync();
+    public override async Task ReleaseAsync()
+    {
+        await refresher.Session.CloseAsync();
+        await _bytes.TruncateLogAsync(Progress.Erasure);
+    }
 
     /// <summary>Parked streams come first: after a fix, they make room below the limit.</summary>
     public override Task<bool> StepAsync(CancellationToken cancellation) =>
@@ -135,7 +143,8 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
             return await RefreshAsync(new(deleted, Progress) { AreErased = true }, cancellation);
         }
 
-        var page = await new ErasureList(table.Calls, table.Topic).ReadAsync(from, MaxStepRows, cancellation);
+        var followed = _hasFeed ? Progress.Erasure : null;
+        var page = await new ErasureList(table.Calls, table.Topic).ReadSinceAsync(followed, from, MaxStepRows, cancellation);
         var keys = await table.UseRowsAsync(rows => rows.FindErasedAsync(page.Streams, cancellation));
         if (keys.Count > 0 && !await RefreshAsync(new(keys, Progress) { AreErased = true }, cancellation))
         {

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
@@ -9,21 +9,10 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>The erased streams of a topic. An erasure is no event, so a subscription does not show it.</summary>
 internal sealed class ErasureList(ClusterCalls calls, string topic)
 {
-    private const ulong FnvOffset = 14695981039346656037;
-    private const ulong FnvPrime = 1099511628211;
+    /// <summary>Begins the position of a page of the feed. No hash does.</summary>
+    private const string InFeed = ">";
 
-    /// <summary>See <see cref="ErasedStream.KeyHash"/>.</summary>
-    public static string HashOf(string key)
-    {
-        var hash = FnvOffset;
-        foreach (var octet in Encoding.UTF8.GetBytes(key))
-        {
-            hash = (hash ^ octet) * FnvPrime;
-        }
-
-        hash = (hash ^ byte.MaxValue) * FnvPrime;
-        return $"{hash:x16}";
-    }
+    public static string HashOf(string key) => StreamErasure.HashOf(key);
 
     public static ActorClusterException Unsupported() =>
         new(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
@@ -35,5 +24,33 @@ internal sealed class ErasureList(ClusterCalls calls, string topic)
     {
         var page = await calls.FindAsync(ProjectionSource.ErasuresPath(topic, from, max), cancellation).ConfigureAwait(false);
         return page?.Read<ErasuresReply>() ?? throw Unsupported();
+    }
+
+    /// <summary>The next erasures after one, in their order.</summary>
+    public async Task<ErasuresReply> ReadAfterAsync(long erasure, int max, CancellationToken cancellation)
+    {
+        var path = string.Create(CultureInfo.InvariantCulture, $"{ProjectionSource.ErasuresPath(topic, from: "", max)}&after={erasure}");
+        return (await calls.FindAsync(path, cancellation).ConfigureAwait(false))?.Read<ErasuresReply>() ?? throw Unsupported();
+    }
+
+    /// <summary>
+    /// A page of the streams that were erased since an erasure. It lists all erased streams unless the feed has that erasure, which it
+    /// lacks after an upgrade, a restore or the topic's deletion.
+    /// </summary>
+    /// <param name="followed">That erasure; null if the nodes have no feed.</param>
+    /// <param name="from">Empty for the first page.</param>
+    /// <param name="max">The size of the page.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task<ErasuresReply> ReadSinceAsync(long? followed, string from, int max, CancellationToken cancellation)
+    {
+        var isInFeed = from.StartsWith(InFeed, StringComparison.Ordinal);
+        var after = isInFeed ? long.Parse(from[InFeed.Length..], CultureInfo.InvariantCulture) : from == "" ? followed : null;
+        if (after is not > 0 || await ReadAfterAsync(after.Value, max, cancellation) is not { IsContinuation: true } page)
+        {
+            return await ReadAsync(isInFeed ? "" : from, max, cancellation);
+        }
+
+        var latest = page.Streams.Reverse().DistinctBy(each => each.KeyHash);
+        return page with { Streams = [.. latest], Next = page.Next is null ? null : InFeed + page.Next };
     }
 }

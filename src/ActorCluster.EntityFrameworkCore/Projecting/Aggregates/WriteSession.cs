@@ -85,8 +85,10 @@ internal sealed class WriteSession(Database database, bool isReusable)
             return db;
         }
 
-        // Without write-ahead logging, a power failure could damage the file.
         await db.Database.OpenConnectionAsync(cancellation);
+        await SqliteBytes.OverwriteDeletedAsync(db, cancellation);
+
+        // Without write-ahead logging, a power failure could damage the file.
         var connection = db.Database.GetDbConnection();
         if (await ExecuteAsync(connection, "PRAGMA journal_mode") is "wal"
             && await ExecuteAsync(connection, "PRAGMA synchronous") is long level and > SqliteNormal)

@@ -19,7 +19,7 @@ internal sealed class DiskCareFeature : Feature
             replica, replica.View, replica.WhenServing, replica.Maintenance, replica.Log.Disk, folder.Path, replica.UpkeepTime, logger));
         var erasure = replica.Services.Add(new Erasure(
             replica, replica.View, replica.Maintenance, replica.Log.Hold, folder, dataFolder, nodeFolder, replica.Log.Disk,
-            replica.UpkeepTime, logger));
+            replica.Settings.Erasure, replica.UpkeepTime, logger));
         var comparison = replica.Services.Add(new HashComparison(replica, replica.Group, replica.View, replica.PeerCalls, logger));
         runner.Add(BackgroundTask.Every(Second, "the measuring of the disk", TaskRole.Replica, _ => levels.ShareAsync()));
         runner.Add(BackgroundTask.Every(5 * Second, "the freeing of disk space", TaskRole.Replica, OfState(reclaim.RunOnceAsync)));

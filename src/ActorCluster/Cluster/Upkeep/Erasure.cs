@@ -4,7 +4,10 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Replication.Persistence;
+using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Store;
 using Akka.Event;
@@ -15,6 +18,7 @@ namespace ActorCluster.Upkeep;
 /// Removes the bytes of erased events and deleted topics from this node's files: the store, event files, both kept snapshots and the
 /// journal. One round covers all erasures before it. A file in the node's folder records the last finished round, so a restart continues
 /// an open one. A round for deleted topics waits while the journal holds entries for a lagging member. One for an erased key does not.
+/// Histories that a forgetting has purged go in the same way. All other purged ones go when the <see cref="PurgeSchedule"/> says so.
 /// </summary>
 internal sealed class Erasure(
     IReplica log,
@@ -25,17 +29,20 @@ internal sealed class Erasure(
     string dataFolder,
     string nodeFolder,
     DiskReserve disk,
+    ErasureSettings settings,
     TimeProvider time,
     ILoggingAdapter logger)
 {
     private const string RecordName = "erased";
-    private const long BetweenRoundsMs = 30_000;
+    private const long ReplaceHeldAfterMs = 30_000;
     private const long WarnAfterMs = 60_000;
 
     /// <summary>How long an erased key waits for the hold. That is enough for the archive, and for a member that is merely slow.</summary>
     private const long HoldGraceMs = 10_000;
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly PurgeSchedule _purges = new(Path.Combine(dataFolder, "purged"), settings.PurgedEvery, time);
 
     private long? _finished;
     private long _nextStepMs;
@@ -61,9 +68,7 @@ internal sealed class Erasure(
         if (_round is not { } round)
         {
             // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
-            var last = await LastIndexAsync();
-            var isDue = last > 0 && last != (_finished ??= ReadRecord());
-            _round = isDue ? new Round(last, view.Machine.Applied.Index) { BeganMs = time.NowMs } : null;
+            _round = await FindRoundAsync();
             return;
         }
 
@@ -99,12 +104,25 @@ internal sealed class Erasure(
         }
     }
 
+    private async Task<Round?> FindRoundAsync()
+    {
+        var (last, lastPurge) = await log.InspectAsync(state => (Erasures.LastIndex(state.Store), Erasures.LastPurge(state.Store)));
+        _finished ??= ReadRecord();
+        var round = new Round(last, view.Machine.Applied.Index)
+        {
+            BeganMs = time.NowMs,
+            HasErasures = last > 0 && last != _finished,
+            LastPurge = await _purges.IsDueAsync(lastPurge) ? lastPurge : null,
+        };
+        return round.HasErasures || round.LastPurge is not null ? round : null;
+    }
+
     /// <summary>The wait can be long, so a later erasure gets a new round, which covers this one too.</summary>
     private async Task WaitForHoldAsync(Round round)
     {
         Problem = null;
         round.HeldUntilMs = time.NowMs;
-        if (time.NowMs - round.BeganMs >= BetweenRoundsMs && await LastIndexAsync() != round.Index)
+        if (time.NowMs - round.BeganMs >= ReplaceHeldAfterMs && await LastIndexAsync() != round.Index)
         {
             _round = null;
         }
@@ -121,7 +139,7 @@ internal sealed class Erasure(
         if (view.Member.Base <= round.Through || !round.IsRewritten)
         {
             round.OldSnapshotFiles = folder.Names();
-            if (!await RewriteFilesAsync(round, RetireFilesWithRemovedEventsAsync))
+            if (!await RewriteFilesAsync(round, () => round.HasErasures ? RetireFilesWithRemovedEventsAsync() : Task.CompletedTask))
             {
                 return "no snapshot can be written";
             }
@@ -137,7 +155,7 @@ internal sealed class Erasure(
         if (archive is { HasHadBatches: true, KeepsBatches: true } && archive != round.SearchedArchive)
         {
             round.OldSnapshotFiles = folder.Names();
-            if (!await RewriteFilesAsync(round, RetireSegmentsAsync))
+            if (!await RewriteFilesAsync(round, () => RetireSegmentsAsync(round)))
             {
                 return "no snapshot can be written";
             }
@@ -180,11 +198,27 @@ internal sealed class Erasure(
 
     private async Task FinishAsync(Round round)
     {
+        await log.InspectAsync(state =>
+        {
+            state.Get<EventStore>().ErasedRows.Drop(round.Index);
+            return round;
+        });
+        await (round.LastPurge is { } covered ? _purges.BeginPeriodAsync(covered) : Task.CompletedTask);
         await File.WriteAllTextAsync(RecordPath, round.Index.ToString(CultureInfo.InvariantCulture));
         _finished = round.Index;
         _round = null;
-        _nextStepMs = time.NowMs + BetweenRoundsMs;
+        _nextStepMs = time.NowMs + (long)settings.Every.TotalMilliseconds;
         Problem = null;
+        if (round.LastPurge is not null)
+        {
+            logger.Info("Histories that were purged up to entry {0} have left this node's files.", round.LastPurge);
+        }
+
+        if (!round.HasErasures)
+        {
+            return;
+        }
+
         if (PutAsideData.OfSpace(nodeFolder, view.SpaceName) is [_, ..] copies)
         {
             logger.Warning(
@@ -224,10 +258,10 @@ internal sealed class Erasure(
     /// <returns>False while a backup or a long read still uses the rows from before the erasure.</returns>
     private async Task<bool> CompactStoreAsync(Round round)
     {
-        var database = await log.InspectAsync(state =>
+        var (database, ranges) = await log.InspectAsync(state =>
         {
             (state.Store as RocksStore)?.WritePending();
-            return (state.Store as RocksStore)?.Database;
+            return ((state.Store as RocksStore)?.Database, RangesOf(round, state));
         });
 
         // A snapshot from the leader replaces the store, and its tables may have the events too.
@@ -242,21 +276,34 @@ internal sealed class Erasure(
             return false;
         }
 
-        round.OldTables.AddRange(database.Compact(EventTables.Versions, EventTables.Compactions));
+        round.OldTables.AddRange(database.Compact(ranges));
         round.CompactedStore = database;
         round.IsRewritten = false;
         return true;
     }
 
+    private List<RowRange> RangesOf(Round round, RuleContext state)
+    {
+        var finished = _finished ?? 0;
+        var known = round.HasErasures ? state.Get<EventStore>().ErasedRows.Between(finished, round.Index) : [];
+
+        // After a restore, the record can be ahead of the state.
+        var histories = Erasures.LastOfHistories(state.Store);
+        var mayHaveHistories = histories > (finished > round.Index ? 0 : finished);
+        var whole = round.LastPurge is not null || (known is null && mayHaveHistories) ? WorkflowTables.WithUsersData : [];
+        return [.. known ?? ErasedRows.Tables.Select(RowRange.All), .. whole.Select(RowRange.All)];
+    }
+
     /// <summary>A file does not say to which topics its removed events belonged.</summary>
     private Task RetireFilesWithRemovedEventsAsync() => RetireAsync(files => [.. files.WithRemovedEvents]);
 
-    private async Task RetireSegmentsAsync()
+    /// <summary>The entries of a workflow have no name to search for.</summary>
+    private async Task RetireSegmentsAsync(Round round)
     {
         var (logs, topics) = await log.InspectAsync(state => (
             state.Get<EventStore>().AllTopics.Select(topic => topic.Log.Chunks).ToList(),
             Erasures.TopicsAfter(state.Store, _finished ?? 0)));
-        var found = SegmentSearch.Mentioning(folder, logs.SelectMany(chunks => chunks), topics);
+        var found = SegmentSearch.Mentioning(folder, logs.SelectMany(chunks => chunks), round.LastPurge is null ? topics : null);
         await RetireAsync(_ => found);
     }
 
@@ -308,6 +355,12 @@ internal sealed class Erasure(
         public long SeenUnixSeconds { get; } = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
         public required long BeganMs { get; init; }
+
+        /// <summary>False if the round is only for purged histories.</summary>
+        public required bool HasErasures { get; init; }
+
+        /// <summary>The entry of the last purge, if the round removes all purged histories.</summary>
+        public long? LastPurge { get; init; }
 
         public bool? ErasesKey { get; set; }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Json.Serialization;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
@@ -30,9 +31,12 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
             new PublishedReply(each.FirstOffset, each.LastOffset, each.Duplicates, each.Duplicates > 0 ? each.Offsets : null));
         var sagaIds = commit.Starts.Select(start => start.Id);
         var workflowIds = commit.WorkflowStarts.Select(start => start.Id);
-        await HttpReplies.WriteAsync(context, new CommitReply(response.Revision, response.IsRepeat, batches, sagaIds, workflowIds));
+        var forgotten = commit.Forgets.Count == 0 ? null : response.Forgotten.Select(Client.ForgetResult.Of);
+        var reply = new CommitReply(response.Revision, response.IsRepeat, batches, sagaIds, workflowIds, forgotten);
+        await HttpReplies.WriteAsync(context, reply);
     }
 }
 
 internal sealed record CommitReply(
-    long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds);
+    long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IEnumerable<Client.ForgetResult>? Forgotten = null);

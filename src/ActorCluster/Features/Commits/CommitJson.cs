@@ -11,6 +11,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
 using CancelWorkflow = ActorCluster.Core.Workflows.CancelWorkflow;
+using ForgetStream = ActorCluster.Core.Forgetting.ForgetStream;
 using Publish = ActorCluster.Core.Events.Publish;
 using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
@@ -48,6 +49,8 @@ internal static class CommitJson
             Cancellations = Items<CancelDelayedBody, CancelDelayed>(body, "cancelDelayed", (item, _) => CancellationOf(item)),
             WorkflowCancels = Items<CancelWorkflowBody, CancelWorkflow>(body, "cancelWorkflows", (item, _) =>
                 ParsedCommit.CancelOf(JsonBodies.Text(item, "id"), TypedBodies.Read<CancelWorkflowBody>(item).Reason)),
+            Forgets = Items<ForgetBody, ForgetStream>(body, "forget", (item, _) => ParsedCommit.ForgetOf(
+                JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), TypedBodies.Read<ForgetBody>(item).WorkflowIds ?? [])),
             Delivery = JsonBodies.Optional(body, "acknowledge") is { } acknowledge ? DeliveryOf(acknowledge) : null,
             WorkflowStarts = Items<CommitWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
                 WorkflowStartOf(TypedBodies.Read<CommitWorkflowBody>(item), NewId(idempotencyKey, index))),

@@ -47,6 +47,8 @@ internal static class CommitMessage
             new CancelDelayed(NotEmpty(delayed.Topic, "topic"), NotEmpty(delayed.Key, "key"), delayed.Type)),
         WorkflowCancels = Items("cancelWorkflows", request.CancelWorkflows, cancel =>
             ParsedCommit.CancelOf(NotEmpty(cancel.Id, "id"), cancel.Reason)),
+        Forgets = Items("forget", request.Forget, stream =>
+            ParsedCommit.ForgetOf(NotEmpty(stream.Topic, "topic"), NotEmpty(stream.Key, "key"), stream.WorkflowIds)),
         Delivery = request.Acknowledge is { } held ? DeliveryOf(held) : null,
         NextTicket = request.Acknowledge?.NextTicket ?? 0,
         WorkflowStarts = Items("startWorkflows", request.StartWorkflows, WorkflowStartOf),

@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire.Commits;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Events.Routes;
 using ActorCluster.Http;
 using ActorCluster.Keys;
@@ -67,6 +68,15 @@ internal static class CommitRoutes
         foreach (var id in commit.Raises.Select(raise => raise.Id).Concat(commit.WorkflowCancels.Select(cancel => cancel.Id)))
         {
             await ActorCluster.Workflows.WorkflowPermissions.RequireInstanceAsync(caller, Write, id);
+        }
+
+        foreach (var forget in commit.Forgets)
+        {
+            caller.Require(Write, Named($"+erasures/{forget.Topic}"));
+            foreach (var name in ((ForgottenWorkflows)(await caller.AskAsync(new ForgottenWorkflowsQuery(forget)))!).Names)
+            {
+                caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(name));
+            }
         }
 
         foreach (var condition in commit.StreamConditions)

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Http;
@@ -8,6 +9,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using CommitResponse = ActorCluster.Client.Wire.Commits.CommitResponse;
+using Forgotten = ActorCluster.Client.Wire.Commits.Forgotten;
 using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
 
 namespace ActorCluster.Commits;
@@ -16,6 +18,9 @@ namespace ActorCluster.Commits;
 internal sealed class CommitService(
     SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, EventSettings events, RequestSettings limits)
 {
+    /// <summary>Null without an archive.</summary>
+    public ArchiveSettings? Archive { get; init; }
+
     /// <exception cref="BadRequestException">The commit exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
     public async Task<CommitResponse> CommitAsync(ParsedCommit commit, CancellationToken cancellation)
@@ -38,7 +43,7 @@ internal sealed class CommitService(
         return ResponseOf(commit, (await ExecuteAsync(commit, operations, cancellation)).EnsureSuccess());
     }
 
-    private static CommitResponse ResponseOf(ParsedCommit commit, Answer answer)
+    private CommitResponse ResponseOf(ParsedCommit commit, Answer answer)
     {
         var next = answer.Results[^1].Received is { } received ? ClientMessages.Of(TopicChangeTranslation.ToCore(received)) : null;
         var batches = answer.Results.SkipLast(next is null ? 0 : 1).TakeLast(commit.Batches.Count).Select(each => new PublishResponse
@@ -48,8 +53,22 @@ internal sealed class CommitService(
             Duplicates = each.Published.Duplicates,
             Offsets = { each.Published.Offsets },
         });
-        return new() { Revision = answer.Revision, IsRepeat = !answer.Results[0].Txn.Succeeded, Batches = { batches }, Next = next };
+        var isRepeat = !answer.Results[0].Txn.Succeeded;
+        var forgotten = isRepeat
+            ? commit.Forgets.Select(_ => new Forgotten())
+            : answer.Results.Select(each => each.Local).OfType<StreamForgotten>().Select(ToWire);
+        return new() { Revision = answer.Revision, IsRepeat = isRepeat, Batches = { batches }, Next = next, Forgotten = { forgotten } };
     }
+
+    private Forgotten ToWire(StreamForgotten result) => new()
+    {
+        ErasedEvents = result.ErasedEvents,
+        PurgedWorkflows = { result.PurgedWorkflows },
+        RemainingTopics = { result.Remains.Topics },
+        RemainingSagas = { result.Remains.Sagas },
+        HasKeyWrites = result.Remains.HasKeyWrites,
+        ArchivedUntilUnixMs = (workflowService.Time.GetUtcNow().ToUnixTimeMilliseconds() + Archive?.KeepsErasedMs) ?? 0,
+    };
 
     private void RequireWithinLimits(ParsedCommit commit)
     {
@@ -59,6 +78,12 @@ internal sealed class CommitService(
         {
             throw new BadRequestException(
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
+        }
+
+        if (commit.Forgets.Sum(each => 1 + each.WorkflowIds.Count) > most)
+        {
+            throw new BadRequestException(
+                $"a commit forgets at most {most} streams and instances: see actorcluster.requests.max-operations");
         }
 
         var oversized = commit.WorkflowStarts.Select(start => workflowService.CheckPayload("input", start.Input))
@@ -81,6 +106,7 @@ internal sealed class CommitService(
             .. commit.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
             .. keyWrites,
             .. commit.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
+            .. commit.Forgets.Select(each => WireOperations.Of(LogKind.Forget, each.Encode().Span)),
             .. commit.Starts.Select(start => new Operation { StartSaga = start }),
             .. commit.WorkflowStarts.Select(WorkflowCommands.ToWire),
             .. commit.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),

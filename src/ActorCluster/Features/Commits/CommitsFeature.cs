@@ -13,6 +13,8 @@ namespace ActorCluster.Commits;
 /// <summary>Operations of several features in one entry of the log.</summary>
 internal sealed class CommitsFeature : ServedFeature
 {
+    public override IEnumerable<IOperationSet> Operations => [new ForgetKinds()];
+
     public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
 
     public override void Declare(RouteTable routes)
@@ -27,7 +29,10 @@ internal sealed class CommitsFeature : ServedFeature
 
     private static CommitService ServiceOf(Replica replica) => new(
         replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Events,
-        replica.Settings.Requests);
+        replica.Settings.Requests)
+    {
+        Archive = replica.Node.Settings.Archive,
+    };
 
     private static CommandsApi CommandsOf(Replica replica) =>
         new(replica.SagaService, replica.TopicService.Calls, replica.ActorCalls, replica.Settings.Events, replica.Settings.Memory);

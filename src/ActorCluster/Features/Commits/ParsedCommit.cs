@@ -3,6 +3,7 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.Workflows.Routes;
 using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
 using CancelWorkflow = ActorCluster.Core.Workflows.CancelWorkflow;
+using ForgetStream = ActorCluster.Core.Forgetting.ForgetStream;
 using Publish = ActorCluster.Core.Events.Publish;
 using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
@@ -26,6 +27,8 @@ internal sealed record ParsedCommit(
 
     public required IReadOnlyList<CancelWorkflow> WorkflowCancels { get; init; }
 
+    public required IReadOnlyList<ForgetStream> Forgets { get; init; }
+
     /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
     public required RequireDelivery? Delivery { get; init; }
 
@@ -42,7 +45,13 @@ internal sealed record ParsedCommit(
     public static CancelWorkflow CancelOf(string id, string? reason) =>
         new(id, string.IsNullOrEmpty(reason) ? null : reason) { IsInCommit = true };
 
-    /// <exception cref="BadRequestException">The commit is empty, or writes a key twice.</exception>
+    /// <exception cref="BadRequestException">An ID is invalid.</exception>
+    public static ForgetStream ForgetOf(string topic, string key, IEnumerable<string> workflowIds) =>
+        workflowIds.Select(Core.Workflows.WorkflowNames.CheckId).FirstOrDefault(each => each is not null) is { } invalid
+            ? throw new BadRequestException(invalid.Message)
+            : new(topic, key, [.. workflowIds]);
+
+    /// <exception cref="BadRequestException">The commit is empty, writes a key twice, or appends to a stream that it forgets.</exception>
     public ParsedCommit Validated()
     {
         var keys = Writes.CountBy(write => write.RequestPut?.Key ?? write.RequestDeleteRange.Key);
@@ -51,9 +60,17 @@ internal sealed record ParsedCommit(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        var steersNoWorkflow = this is { WorkflowStarts: [], Raises: [], WorkflowCancels: [] };
+        if (Forgets.FirstOrDefault(AppendsTo) is { } both)
+        {
+            throw new BadRequestException($"the commit forgets a stream of topic '{both.Topic}', and appends to it: use another topic");
+        }
+
+        var steersNoWorkflow = this is { WorkflowStarts: [], Raises: [], WorkflowCancels: [], Forgets: [] };
         return steersNoWorkflow && this is ([], [], [], []) { StreamConditions: [], Cancellations: [], Delivery: null }
             ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : this;
     }
+
+    private bool AppendsTo(ForgetStream stream) =>
+        Batches.Any(batch => batch.Topic == stream.Topic && batch.Events.Any(each => each.Key == stream.Key));
 }

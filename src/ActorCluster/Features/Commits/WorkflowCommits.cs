@@ -69,7 +69,7 @@ internal static class WorkflowCommits
         var json = $"[{Encoding.UTF8.GetString(CommitBodies.Of(request).Span)}]";
 
         // Reading the JSON refuses any other part, and names it.
-        return commit is { Starts: [], WorkflowStarts: [], Raises: [], WorkflowCancels: [], Cancellations: [], Delivery: null }
+        return commit is { Starts: [], WorkflowStarts: [], Raises: [], WorkflowCancels: [], Cancellations: [], Forgets: [], Delivery: null }
             ? PartsOf(commit, json)
             : Read(json);
     }

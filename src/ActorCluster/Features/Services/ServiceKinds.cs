@@ -15,6 +15,7 @@ internal sealed class ServiceKinds : IOperationSet
     private static OperationCost CostOf(ServiceOperation operation) => operation switch
     {
         RegisterService or ClaimNames => Setup,
+        KeepWorkflows => SteersWork,
         RetireService or ReleaseNames => FreesSpace,
         _ => throw Undeclared(operation),
     };

@@ -47,6 +47,12 @@ internal sealed class ServiceLog(IReplica replica, Func<int, CancellationToken, 
         }
     }
 
+    /// <summary>Writes only if the declaration changes a period.</summary>
+    /// <returns>False if the space has not taken it, as during a pause or an upgrade.</returns>
+    public async Task<bool> TryDeclareAsync(KeepWorkflows declaration, ReadDemand level, CancellationToken cancellation) =>
+        (await AskAsync<ClaimStatus>(new KeepWorkflowsQuery(declaration), level, cancellation)).IsStored
+        || (await IsSupportedAsync(cancellation) && (await SubmitAsync(declaration, cancellation)).Failure is null);
+
     /// <summary>For a change that its service repeats. A full or paused space, or an upgrade, must not keep that from its work.</summary>
     /// <exception cref="CommandFailedException">The rules have rejected the change.</exception>
     public async Task TryStoreAsync(ServiceOperation operation, CancellationToken cancellation)

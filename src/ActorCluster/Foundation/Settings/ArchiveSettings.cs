@@ -14,6 +14,9 @@ internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpa
     /// <summary>Objects outlive the window, so that a restore from its start can finish.</summary>
     public long DeleteAfterMs => (long)(Keep + (Keep < LongestGrace ? Keep : LongestGrace)).TotalMilliseconds;
 
+    /// <summary>The first base after an erasure can still have the bytes, so they leave with the window of the second.</summary>
+    public long KeepsErasedMs => DeleteAfterMs + (2 * (long)BaseEvery.TotalMilliseconds);
+
     /// <summary>Returns null if no location is set.</summary>
     /// <param name="reader">The section.</param>
     /// <param name="isAlone">Whether the settings name one member, and no cluster to join.</param>

@@ -58,6 +58,8 @@ public sealed record NodeSettings(
 
     internal RepairSettings Repair { get; init; } = RepairSettings.Off;
 
+    internal ErasureSettings Erasure { get => field ?? ErasureSettings.Default; init; }
+
     internal WorkflowSettings Workflows { get => field ?? WorkflowSettings.Default; init; }
 
     internal KafkaSettings Kafka { get => field ?? KafkaSettings.Default; init; }

@@ -65,6 +65,7 @@ internal static partial class NodeSettingsReader
             Queries = reader.Section("queries", ReadQueries),
             Store = reader.Section("store", StoreSettings.Read),
             Repair = reader.Section("repair", section => RepairSettings.Read(section, journal)),
+            Erasure = reader.Section("erasure", ErasureSettings.Read),
             Workflows = reader.Section("workflows", WorkflowSettings.Read),
             Kafka = reader.Section("kafka", KafkaSettings.Read),
             Audit = reader.Section("audit", AuditSettings.Read),

@@ -179,6 +179,12 @@ internal static unsafe class Rocks
     [DllImport(Library, EntryPoint = "rocksdb_property_int_cf")]
     public static extern int Property(RocksDatabase database, nint family, byte[] name, long* value);
 
+    [DllImport(Library, EntryPoint = "rocksdb_flushoptions_create")]
+    public static extern nint CreateFlushOptions();
+
+    [DllImport(Library, EntryPoint = "rocksdb_flush_cf")]
+    public static extern void Flush(RocksDatabase database, nint options, nint family, nint* error);
+
     [DllImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
     public static extern nint CreateCompactOptions();
 

@@ -46,6 +46,8 @@ public sealed class CancelOutcomeTests
 
         Assert.Contains("'debit' has completed only after the cleanup", Assert.Single(_rig.Parked()).Reason);
         _rig.Pass(2, keepEndedMs: 1);
+        Assert.Single(_rig.Parked());
+        _rig.Do(new PurgeWorkflow("a"));
         Assert.DoesNotContain(_rig.Rows(), row => row[..3] is "147" or "148" or "153" or "168");
     }
 

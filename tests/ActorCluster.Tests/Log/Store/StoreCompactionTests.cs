@@ -23,7 +23,7 @@ public sealed class StoreCompactionTests : IDisposable
         {
             store.Put(Middle, "a"u8, _secret);
             store.WritePending();
-            store.Database.Compact(Middle, Middle);
+            store.Database.Compact([RowRange.All(Middle)]);
             Assert.Equal(_secret, store.Get(Middle, "a"u8));
         }
 
@@ -45,7 +45,9 @@ public sealed class StoreCompactionTests : IDisposable
             RandomAccess.Write(table, new byte[100], fileOffset: 5000);
         }
 
-        Action compact = isOfRange ? () => store.Database.Compact(Middle, Middle) : () => store.Database.Compact(RocksDatabase.Others);
+        Action compact = isOfRange
+            ? () => store.Database.Compact([RowRange.All(Middle)])
+            : () => store.Database.Compact(RocksDatabase.Others);
 
         Assert.Contains("cannot be compacted", Assert.Throws<IOException>(compact).Message);
     }
@@ -69,14 +71,58 @@ public sealed class StoreCompactionTests : IDisposable
             }
 
             store.WritePending();
-            Assert.NotEmpty(store.Database.Compact(Middle, Middle));
+            Assert.NotEmpty(store.Database.Compact([RowRange.All(Middle)]));
             store.Put(new Table(9), "later"u8, "other"u8);
             store.Checkpoint().Dispose();
-            store.Database.Compact(Middle, Middle);
+            store.Database.Compact([RowRange.All(Middle)]);
         }
 
         store.Database.Compact(RocksDatabase.Others);
         store.Database.Compact(RocksDatabase.Values);
+        Assert.InRange(store.Database.Sum(RocksDatabase.FileBytes), 1, _secret.Length / 2);
+    }
+
+    [Fact]
+    [Long]
+    public void A_compaction_of_two_rows_leaves_the_files_between_them_alone()
+    {
+        const int Rows = 20_000;
+        var store = _stores.Open();
+        var random = new Random(1);
+        var value = new byte[5000];
+        for (var number = 0; number < Rows; number++)
+        {
+            random.NextBytes(value);
+            store.Put(Middle, new StoreKey().Number(number), value);
+        }
+
+        store.Checkpoint().Dispose();
+        store.Database.Compact(RocksDatabase.Others);
+        var before = Tables(store);
+        RowRange[] ends = [.. new[] { 0, Rows - 1 }.Select(number => RowRange.WithPrefix(Middle, new StoreKey().Number(number)))];
+        Array.ForEach(ends, range => store.Delete(Middle, range.From));
+        store.WritePending();
+
+        store.Database.Compact(ends);
+
+        Assert.InRange(before.Length, 6, 20);
+        Assert.Equal(2, before.Except(Tables(store)).Count());
+    }
+
+    [Fact]
+    public void A_compaction_of_several_ranges_keeps_every_other_row()
+    {
+        var store = _stores.Open();
+        string[] keys = ["an", "ann", "anna"];
+        Array.ForEach(keys, key => store.Put(Middle, new StoreKey().Text(key).Raw([0]), key == "ann" ? _secret : [1]));
+        store.Checkpoint().Dispose();
+        store.DeletePrefix(Middle, new StoreKey().Text("ann"));
+        store.Put(Middle, new StoreKey().Text("ann"), [2]);
+        store.WritePending();
+
+        store.Database.Compact(keys.Select(key => RowRange.WithPrefix(Middle, new StoreKey().Text(key))));
+
+        Assert.Equal([1, 2, 1], store.Rows(Middle, [], []).Select(row => (int)row.Value[0]));
         Assert.InRange(store.Database.Sum(RocksDatabase.FileBytes), 1, _secret.Length / 2);
     }
 

@@ -57,4 +57,10 @@ public static class AggregateStoreExtensions
     public static Task<long> EraseAsync<T, TId>(this IAggregateStore<T> store, TId id, CancellationToken cancellationToken = default)
         where T : class
         where TId : notnull => store.EraseAsync(StreamKey.Of(id), cancellationToken);
+
+    /// <inheritdoc cref="IAggregateStore{T}.ForgetAsync"/>
+    public static Task<ForgetResult> ForgetAsync<T, TId>(
+        this IAggregateStore<T> store, TId id, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default)
+        where T : class
+        where TId : notnull => store.ForgetAsync(StreamKey.Of(id), workflowIds, cancellationToken);
 }

@@ -93,6 +93,8 @@ internal sealed class Compactor(Topic topic)
             return;
         }
 
+        topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.LastValues, Prefix));
+        topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.Tombstones, Prefix));
         for (var partition = 0; partition < topic.Partitions.Count; partition++)
         {
             var row = Prefix.Number(partition).Raw(Encoding.UTF8.GetBytes(key));

@@ -9,6 +9,30 @@ internal sealed record ErasedStream(long Index, string TopicHash, string KeyHash
 
 internal sealed record ErasureListed;
 
+/// <summary>Tells whether a key is among some erasures.</summary>
+internal sealed class ListedErasures(IEnumerable<ErasedStream> erasures)
+{
+    private readonly Dictionary<string, HashSet<string>> _byTopic =
+        erasures.GroupBy(each => each.TopicHash, each => each.KeyHash).ToDictionary(keys => keys.Key, keys => keys.ToHashSet());
+
+    private readonly Dictionary<string, HashSet<string>?> _byName = [];
+
+    public bool HasAnyOf(string topic) => KeyHashesOf(topic) is not null;
+
+    public bool Has(string topic, string key) => KeyHashesOf(topic)?.Contains(ErasureLog.HashOf(topic, key)) == true;
+
+    private HashSet<string>? KeyHashesOf(string topic)
+    {
+        if (!_byName.TryGetValue(topic, out var hashes))
+        {
+            hashes = _byTopic.GetValueOrDefault(ErasureLog.HashOf(topic, ""));
+            _byName[topic] = hashes;
+        }
+
+        return hashes;
+    }
+}
+
 /// <summary>
 /// Lists the erased streams of an archived space, so that a restore of an earlier state can erase them again. The list is part of the
 /// state, because the archive may never get the entry of an erasure.
@@ -54,15 +78,21 @@ internal static class ErasureLog
     /// <returns>The number of erased events.</returns>
     public static long Repeat(RuleContext context, IEnumerable<ErasedStream> erasures)
     {
-        var byTopic = erasures.ToLookup(each => each.TopicHash, each => each.KeyHash);
-        var topics = context.Get<EventStore>().AllTopics.Where(topic => byTopic.Contains(HashOf(topic.Name, ""))).ToList();
-        return topics.Sum(topic => Repeat(context.Store, topic, [.. byTopic[HashOf(topic.Name, "")]]));
+        var listed = new ListedErasures(erasures);
+        var topics = context.Get<EventStore>().AllTopics.Where(topic => listed.HasAnyOf(topic.Name)).ToList();
+        return topics.Sum(topic => Repeat(context.Store, topic, listed));
     }
 
-    private static long Repeat(IStore store, Topic topic, HashSet<string> keyHashes)
+    public static IEnumerable<string> IndexedKeysOf(IStoreReader store, string topic) =>
+        store.RowsWithPrefix(EventTables.Versions, new StoreKey().Text(topic)).Select(KeyOf);
+
+    public static string HashOf(string topic, string key) =>
+        Convert.ToHexStringLower(SHA256.HashData(new StoreKey().Text(topic).Text(key)), 0, HashBytes);
+
+    private static long Repeat(IStore store, Topic topic, ListedErasures listed)
     {
         var prefix = new StoreKey().Text(topic.Name);
-        var indexed = store.RowsWithPrefix(EventTables.Versions, prefix).Select(KeyOf);
+        var indexed = IndexedKeysOf(store, topic.Name);
         var delayed = store.RowsWithPrefix(EventTables.Delayed, prefix).Select(row => PublishCoding.Decode(row.Value).Events[0].Key);
         var keys = indexed.Concat(delayed).Where(IsErased).Distinct().ToList();
         var count = keys.Sum(key => topic.Keys.Erase(key) + topic.Delayed.Erase(key));
@@ -79,7 +109,7 @@ internal static class ErasureLog
 
         return count;
 
-        bool IsErased(string key) => keyHashes.Contains(HashOf(topic.Name, key));
+        bool IsErased(string key) => listed.Has(topic.Name, key);
     }
 
     private static string KeyOf(StoreRow version)
@@ -88,7 +118,4 @@ internal static class ErasureLog
         _ = parts.Text();
         return parts.Text();
     }
-
-    private static string HashOf(string topic, string key) =>
-        Convert.ToHexStringLower(SHA256.HashData(new StoreKey().Text(topic).Text(key)), 0, HashBytes);
 }

@@ -3,7 +3,7 @@ using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events.Cleanup;
 
-/// <summary>Records erased keys and deleted topics, whose bytes each node then removes from its files.</summary>
+/// <summary>Records erased keys, deleted topics and purged histories, whose bytes each node then removes from its files.</summary>
 internal static class Erasures
 {
     private const int MaxNamed = 128;
@@ -11,7 +11,12 @@ internal static class Erasures
     /// <summary>Stands for topics whose names are no longer known.</summary>
     private const string AnyTopic = "";
 
+    /// <summary>Stands among the topics for the histories that a forgetting has purged.</summary>
+    private const string Histories = "+workflows";
+
     private static ReadOnlySpan<byte> NamesKey => "topics"u8;
+
+    private static ReadOnlySpan<byte> PurgeKey => "purge"u8;
 
     /// <summary>The index of the last entry that erased something; 0 if there is none.</summary>
     public static long LastIndex(IStoreReader store) => store.Get(EventTables.LastErasure, []) is { } row ? BitConverter.ToInt64(row) : 0;
@@ -20,11 +25,11 @@ internal static class Erasures
     public static long LastIndexOf(IStoreReader store, string topic) =>
         Named(store).LastOrDefault(each => each.Topic == topic || each.Topic == AnyTopic).Index;
 
-    /// <summary>The topics with an erasure after an entry; null if they could be any.</summary>
+    /// <summary>The topics with an erasure after an entry; null if they could be any, or if histories were erased too.</summary>
     public static List<string>? TopicsAfter(IStoreReader store, long index)
     {
         List<string> topics = [.. Named(store).Where(each => each.Index > index).Select(each => each.Topic)];
-        return topics.Count == 0 || topics.Contains(AnyTopic) ? null : topics;
+        return topics.Count == 0 || topics.Contains(AnyTopic) || topics.Contains(Histories) ? null : topics;
     }
 
     /// <summary>Call it before the operation is applied.</summary>
@@ -34,6 +39,11 @@ internal static class Erasures
             && events.TopicOf(name) is { Log.Last: > 0 } or { Delayed.Totals.Count: > 0 })
         {
             events.OnlyDeletionsAfter ??= LastIndex(context.Store);
+            foreach (var table in ErasedRows.Tables)
+            {
+                events.ErasedRows.Add(RowRange.WithPrefix(table, new StoreKey().Text(name)));
+            }
+
             Record(context, name);
         }
     }
@@ -48,9 +58,35 @@ internal static class Erasures
         Record(context, topic);
     }
 
+    /// <summary>Records that a forgetting has removed these rows of workflows.</summary>
+    public static void NoteHistories(RuleContext context, List<RowRange> ranges)
+    {
+        if (ranges.Count > 0)
+        {
+            ranges.ForEach(context.Get<EventStore>().ErasedRows.Add);
+            Note(context, Histories);
+        }
+    }
+
+    /// <summary>The index of the last entry with a forgetting that may have removed histories; 0 if there is none.</summary>
+    public static long LastOfHistories(IStoreReader store) => LastIndexOf(store, Histories);
+
+    /// <summary>Records a purge, whose bytes can wait for a node's next sweep of all histories.</summary>
+    public static void NotePurge(RuleContext context)
+    {
+        if (!context.Earlier.OmitsLastPurge)
+        {
+            context.Store.SetCount(EventTables.LastErasure, PurgeKey, context.Entry.Index.Value);
+        }
+    }
+
+    /// <summary>The index of the last entry that purged an instance; 0 if there is none.</summary>
+    public static long LastPurge(IStoreReader store) => store.Count(EventTables.LastErasure, PurgeKey);
+
     private static void Record(RuleContext context, string topic)
     {
         var index = context.Entry.Index.Value;
+        context.Get<EventStore>().ErasedRows.Seal(index, previous: LastIndex(context.Store));
         List<(string Topic, long Index)> named = [.. Named(context.Store).Where(each => each.Topic != topic), (topic, index)];
         if (named.Count > MaxNamed)
         {

@@ -21,10 +21,12 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
         var lastErasure = Erasures.LastIndexOf(context.Store, Topic);
         var log = context.Get<EventStore>().TopicOf(Topic).Log;
         var lastOffset = log.Last;
+        var hasFeed = !context.Earlier.OmitsErasureFeed;
         var lastTime = LastTimeIn(log);
         return (new DeferredResult(context.Store, rows => (PageIn(rows), null)) { IsBrief = true }, null);
 
-        ErasedStreamsPage PageIn(IStoreReader rows) => Read(rows, lastErasure) with { LastOffset = lastOffset, LastAtUnixMs = lastTime() };
+        ErasedStreamsPage PageIn(IStoreReader rows) =>
+            Read(rows, lastErasure) with { LastOffset = lastOffset, LastAtUnixMs = lastTime(), HasFeed = hasFeed };
     }
 
     /// <summary>An event that is only in a file must not be read on the applying thread.</summary>
@@ -74,4 +76,7 @@ internal sealed record ErasedStreamsPage(long LastErasure, IReadOnlyList<(long K
 
     /// <summary>The publish time of that event; null if it is gone.</summary>
     public long? LastAtUnixMs { get; init; }
+
+    /// <summary>Whether new erasures enter the <see cref="ErasureFeed"/>.</summary>
+    public bool HasFeed { get; init; }
 }

@@ -29,6 +29,10 @@ internal sealed class KeyIndex(Topic topic)
 
     private IStore Store => topic.Store.Rows;
 
+    /// <summary>The offsets of a key's events.</summary>
+    public static IEnumerable<long> OffsetsIn(IStoreReader rows, string topic, string key) =>
+        rows.RowsWithPrefix(EventTables.Entries, new StoreKey().Text(topic).Text(key)).Select(row => new CompactReader(row.Value).Number());
+
     /// <summary>Why the topic's streams cannot be used. An empty topic is indexed by its first append.</summary>
     public Rejection? Check() =>
         IsBehind ? new(RejectionReason.NotReady, $"topic '{topic.Name}' is being indexed: at offset {IndexedThrough} of {topic.Log.Last}")
@@ -174,7 +178,7 @@ internal sealed class KeyIndex(Topic topic)
     /// <returns>How many events the key had.</returns>
     public long Erase(string key)
     {
-        long[] offsets = [.. Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)).Select(row => new CompactReader(row.Value).Number())];
+        long[] offsets = [.. OffsetsIn(Store, topic.Name, key)];
         if (offsets.Length > 0)
         {
             Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), VersionOf(key) + 1);
@@ -182,7 +186,14 @@ internal sealed class KeyIndex(Topic topic)
 
         NoteUnshortened(key);
         EraseWithCopies(key, offsets, noted: Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf));
-        Array.ForEach(Tables, table => Store.DeletePrefix(table, KeyOf(key)));
+        foreach (var table in Tables)
+        {
+            Store.DeletePrefix(table, KeyOf(key));
+            topic.Store.ErasedRows.Add(RowRange.WithPrefix(table, KeyOf(key)));
+        }
+
+        // Delayed events are in the order of their times, and leave their bytes behind when they are delivered.
+        topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.Delayed, new StoreKey().Text(topic.Name)));
         return offsets.Length;
     }
 
@@ -190,7 +201,7 @@ internal sealed class KeyIndex(Topic topic)
     {
         if (topic.Options.IndexByKey)
         {
-            Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened];
+            Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened, EventTables.ErasureFeed];
             Array.ForEach(all, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
         }
@@ -237,10 +248,11 @@ internal sealed class KeyIndex(Topic topic)
     }
 
     /// <summary>A dead-letter topic that is indexed has the copies in its rows too.</summary>
-    private void EraseCopies(string key, HashSet<long> offsets)
+    public void EraseCopies(string key, HashSet<long> offsets)
     {
         EraseWithCopies(key, offsets, noted: []);
         topic.Compactor.Erase(key, offsets);
+        topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.Entries, KeyOf(key)));
         foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
         {
             if (new CompactReader(row.Value).Number() is var offset && offsets.Contains(offset))

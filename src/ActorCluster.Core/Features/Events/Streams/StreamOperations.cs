@@ -42,6 +42,7 @@ internal sealed record EraseStream(string Topic, string Key) : StreamOperation(T
         if (count > 0)
         {
             Erasures.Note(context, Topic);
+            ErasureFeed.Add(context, TopicIn(context), Key);
         }
 
         return new StreamChanged(count);

@@ -162,7 +162,7 @@ internal sealed partial class Topic(string name, EventStore store)
     public Rejection? Check(Publish publish, long nowUnixMs) =>
         SpreadRejection
         ?? Compactor.Check(publish.Events)
-        ?? (publish.ExpectedVersions.Count > 0 ? Keys.Check() : null)
+        ?? (publish.ExpectedVersions.Count > 0 ? Keys.Check() ?? ForgottenRequests.Check(store.Rows, publish, nowUnixMs) : null)
         ?? (Unexpected(publish) is { } conflict && !publish.Events.All(each => Known(each, nowUnixMs) is not null) ? conflict : null);
 
     /// <summary>The conflict with a publish's expected offset or versions; null if there is none.</summary>

@@ -6,7 +6,7 @@ using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows.Reading;
 
-/// <summary>Reads one page of a <see cref="WorkflowsQuery"/>. A position is an ID, or a creation time and an ID.</summary>
+/// <summary>Reads one page of a <see cref="WorkflowsQuery"/>.</summary>
 internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
 {
     /// <summary>A page ends after this many rows, however few of them match.</summary>
@@ -21,12 +21,17 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
             return (null, BadToken);
         }
 
+        if (IsPlainCount())
+        {
+            return (CountAll(), null);
+        }
+
         var after = Base64Url.DecodeFromChars(query.After);
         var infos = new InfoReader(rows, query.WithPayloads) { Depth = query.Waits };
         var scanned = 0;
         List<WorkflowInfo> page = [];
         Dictionary<WorkflowStatus, long> counts = [];
-        foreach (var (position, instance) in query.IdPrefix is null or "" ? NewestFirst(after) : ById(after))
+        foreach (var (position, instance) in new InstanceCandidates(rows, query, after).Read())
         {
             if (page.Count >= Math.Max(1, query.Limit) || infos.IsPageFull || ++scanned > MaxScanned)
             {
@@ -85,38 +90,15 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
         : waits.Exists(query.Selects) ? [.. waits.OrderByDescending(query.Selects)]
         : null;
 
-    private IEnumerable<(byte[], Instance)> ById(byte[] after) => RowsAfter(rows, WorkflowTables.Instances, query.IdPrefix!, after)
-        .Select(row => (row.Key, Instance.Decode(Encoding.UTF8.GetString(row.Key), row.Value)));
+    /// <summary>Whether the totals have the result.</summary>
+    private bool IsPlainCount() =>
+        query is { OnlyCounts: true, FiltersByWaits: false, Name: null, IdPrefix: null or "", Tags.Count: 0, After: null or "" }
+        && query is { CreatedFromUnixMs: 0, CreatedToUnixMs: long.MaxValue, EndedFromUnixMs: 0, EndedToUnixMs: long.MaxValue };
 
-    /// <summary>Merges the statuses' parts of the index.</summary>
-    private IEnumerable<(byte[], Instance)> NewestFirst(byte[] after)
+    private WorkflowPage CountAll()
     {
-        List<IStoreCursor> cursors = [.. Enum.GetValues<WorkflowStatus>().Where(each => query.Statuses.Has(each)).Select(Open)];
-        try
-        {
-            for (var open = cursors.FindAll(cursor => cursor.MoveNext()); open.Count > 0;)
-            {
-                var newest = open.Aggregate((best, next) => next.Key[1..].SequenceCompareTo(best.Key[1..]) > 0 ? next : best);
-                var position = newest.Key[1..].ToArray();
-                yield return (position, WorkflowRows.Instance(rows, Encoding.UTF8.GetString(position.AsSpan(sizeof(long))))!);
-                if (!newest.MoveNext())
-                {
-                    open.Remove(newest);
-                }
-            }
-        }
-        finally
-        {
-            cursors.ForEach(cursor => cursor.Dispose());
-        }
-
-        IStoreCursor Open(WorkflowStatus status)
-        {
-            byte[] to = after.Length > 0
-                ? [(byte)status, .. after]
-                : StoreKey.PrefixEnd(InstanceTable.ListingKey(status, query.CreatedToUnixMs));
-            var from = InstanceTable.ListingKey(status, query.CreatedFromUnixMs).Span;
-            return rows.Scan(WorkflowTables.Listing, from.SequenceCompareTo(to) < 0 ? from : to, to, isDescending: true);
-        }
+        var totals = new Totals(rows).ByStatus;
+        var statuses = Enum.GetValues<WorkflowStatus>().Where(status => query.Statuses.Has(status) && totals[(int)status] > 0);
+        return new([], Next: null) { Counts = statuses.ToDictionary(status => status, status => totals[(int)status]) };
     }
 }

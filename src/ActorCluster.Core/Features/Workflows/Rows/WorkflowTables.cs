@@ -92,6 +92,26 @@ internal static class WorkflowTables
     /// <summary>Worker's ID and activity → <see cref="Workflows.Circuits.WorkerCircuit"/>.</summary>
     public static readonly Table Circuits = new(216);
 
+    /// <summary>The hash of a term, creation time and ID. See <see cref="InstanceIndex"/>.</summary>
+    public static readonly Table Index = new(222);
+
+    /// <summary>Due time and the ID of an instance that retention has spared. See <see cref="Rules.InstanceRetention"/>.</summary>
+    public static readonly Table Spared = new(223);
+
+    /// <summary>The empty key → how far retention has come.</summary>
+    public static readonly Table Sweeps = new(238);
+
+    /// <summary>The tables that can have inputs, results and errors.</summary>
+    public static IEnumerable<Table> WithUsersData => [Instances, Payloads, Histories, Mailboxes, Work, Parts];
+
+    /// <summary>Where an instance has had rows in those tables.</summary>
+    public static IEnumerable<RowRange> RangesOf(string id)
+    {
+        // This also has the history from before a rewind, whose ID ends with the byte 1. No other ID has a control character.
+        var first = System.Text.Encoding.UTF8.GetBytes(id);
+        return WithUsersData.Select(table => table == Parts ? RowRange.All(table) : new(table, first, [.. first, 2]));
+    }
+
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
 
     public static StoreKey KeyOf(string id) => new StoreKey().Text(id);

@@ -12,6 +12,9 @@ internal class Descendants(WorkflowStore workflows)
 {
     public static IEnumerable<string> All(IStoreReader rows) => rows.Rows(WorkflowTables.Descendants, [], []).Select(DescendantIn);
 
+    public static IEnumerable<string> Under(IStoreReader rows, string id) =>
+        rows.RowsWithPrefix(WorkflowTables.Descendants, WorkflowTables.KeyOf(id)).Select(DescendantIn);
+
     public virtual void Add(Instance ancestor, Instance descendant)
     {
         ancestor.HasDescendants = true;
@@ -62,12 +65,7 @@ internal class Descendants(WorkflowStore workflows)
         return key.Text();
     }
 
-    private List<string> Listed(Instance instance)
-    {
-        return !instance.HasDescendants
-            ? []
-            : [.. workflows.Store.RowsWithPrefix(WorkflowTables.Descendants, WorkflowTables.KeyOf(instance.Id)).Select(DescendantIn)];
-    }
+    private List<string> Listed(Instance instance) => instance.HasDescendants ? [.. Under(workflows.Store, instance.Id)] : [];
 
     private List<Instance> TakeListed(Instance instance)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
@@ -56,6 +57,7 @@ internal class Lifecycle(WorkflowStore workflows)
         instance.History.Clear(workflows.Store);
         CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
+        workflows.Index.Remove(instance);
         BeginExecution(instance, start with
         {
             Data = action.Data,
@@ -232,8 +234,10 @@ internal class Lifecycle(WorkflowStore workflows)
         OpenFailures.Remove(workflows.Store, instance);
         workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
         workflows.Descendants.BeforePurge(instance);
+        workflows.Index.Remove(instance);
         workflows.Instances.Delete(instance);
         CommitLinks.ForgetWorkflow(workflows.Store, instance.Id);
+        Erasures.NotePurge(workflows.Context);
     }
 
     private void BeginExecution(Instance instance, WorkflowEvent start)
@@ -246,6 +250,7 @@ internal class Lifecycle(WorkflowStore workflows)
         instance.LastCommitHash = 0;
         instance.Locks.Clear();
         workflows.Store.SetPayload(instance.Id, PayloadSlot.Start, started);
+        workflows.Index.Add(instance, started);
         workflows.Inboxes.Deliver(instance, started);
     }
 

@@ -5,16 +5,15 @@ using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
 
-/// <summary>What the log's clock does to workflows: timers, ends of leases, and retention.</summary>
+/// <summary>What the log's clock does to workflows: timers, ends of leases, retention, and the filling of the index.</summary>
 internal static class WorkflowTimes
 {
-    /// <summary>These bound the time for which one entry holds up the others.</summary>
+    /// <summary>Bounds the time for which one entry holds up the others.</summary>
     private const int TimersPerEntry = 1000;
-    private const int PurgesPerEntry = 500;
 
     public static long DueUnixMs(WorkflowStore workflows, long keepEndedMs) => Math.Min(
-        workflows.Blocked.IsWaking ? 0 : workflows.Work.DueUnixMs,
-        (keepEndedMs > 0 ? workflows.Instances.Ended.NextDueUnixMs + keepEndedMs : null) ?? long.MaxValue);
+        workflows.Blocked.IsWaking || workflows.Index.IsBehind ? 0 : workflows.Work.DueUnixMs,
+        workflows.Retention.DueUnixMs(keepEndedMs));
 
     /// <summary>Returns how many timers, leases, blocked turns and ended instances were due.</summary>
     public static int Advance(WorkflowStore workflows, long keepEndedMs)
@@ -31,8 +30,8 @@ internal static class WorkflowTimes
             count += item?.State == due.State && item.Number <= workflows.NowUnixMs && Fire(workflows, item, commits) ? 1 : 0;
         }
 
-        var ended = keepEndedMs > 0 ? workflows.Instances.Ended.Due(workflows.NowUnixMs - keepEndedMs, PurgesPerEntry) : [];
-        return count + ended.Sum(each => workflows.Lifecycle.Purge(Encoding.UTF8.GetString(each.Id), isRecursive: false));
+        workflows.Index.ContinueFilling();
+        return count + workflows.Retention.Advance(keepEndedMs);
     }
 
     /// <summary>Timers from the wrong time keep the delay that they had left. Leases from that time are issued again.</summary>
@@ -61,6 +60,7 @@ internal static class WorkflowTimes
             workflows.Instances.Find(Encoding.UTF8.GetString(ended.Id))!.EndedUnixMs = shift.ToUnixMs;
         }
 
+        workflows.Retention.Restart();
         workflows.Work.Limits.MoveBackTo(shift.ToUnixMs);
         workflows.Flush();
 

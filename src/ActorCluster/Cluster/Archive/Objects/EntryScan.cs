@@ -4,6 +4,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
@@ -108,6 +109,7 @@ internal sealed class EntryScan(OperationCatalog operations, bool withSingleKeys
         ConfigureTopic topic when topic.Options.HasRetention || topic.Options.Compact => $"set the retention of topic '{topic.Topic}'",
         DeleteRecords records => $"delete records of topic '{records.Topic}'",
         EraseStream stream => $"erase a stream of topic '{stream.Topic}' (a restore repeats this)",
+        ForgetStream stream => $"forget a stream of topic '{stream.Topic}' (a restore repeats this)",
         AcceptLoss loss => $"accept the loss of offsets {loss.First} to {loss.Last} of topic '{loss.Topic}'",
         DeleteGroup group => $"delete group '{group.Group}' of topic '{group.Topic}'",
         SeekGroup group => $"seek group '{group.Group}' of topic '{group.Topic}'",

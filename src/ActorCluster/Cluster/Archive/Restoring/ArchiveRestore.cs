@@ -1,6 +1,6 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Backups;
-using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.Core.Spaces;
 
@@ -68,7 +68,7 @@ internal sealed class ArchiveRestore(
     {
         var replayed = await reader.RestoreAsync(point, tools, cancellation);
         var erasures = await catalog.ErasuresAfterAsync(reader, replayed.Index, erasuresOf, cancellation);
-        var erasedEvents = ErasureLog.Repeat(replayed.State.Context, erasures);
+        var erasedEvents = ForgettingLog.Repeat(replayed.State.Context, erasures);
         var history = reader.Store.History;
         Restored.Add(new(history.Space, history.Id, replayed.Index, RestorePoint.TimeText(replayed.State.NowUnixMs), erasedEvents));
         return replayed;

@@ -19,6 +19,9 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
 
     private static readonly QueryParameter Key = QueryParameter.Required("key");
 
+    private static readonly QueryParameter After =
+        new("after", typeof(long)) { Description = "Lists only the erasures after this lastErasure, in their order" };
+
     private static readonly QueryParameter[] Reading =
     [
         Key,
@@ -40,7 +43,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         web.Strict("GET", "/v1/topics/{topic}/erasures", api => api.ListErasuresAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("listErasures", "Lists the hashes of erased keys", typeof(ErasuresReply))
             {
-                Query = ["from", new("max", typeof(int))],
+                Query = ["from", After, new("max", typeof(int))],
                 IsRead = true,
             });
     }
@@ -87,6 +90,12 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
     {
         var from = context.Request.Query["from"].ToString();
         var max = (int)Math.Clamp(context.QueryNumber("max") ?? MaxErasuresPerPage, 1, MaxErasuresPerPage);
+        if (context.QueryNumber("after") is { } after)
+        {
+            await ListNewErasuresAsync(context, new(context.Topic(), after, max));
+            return;
+        }
+
         var query = new ErasedStreamsQuery(context.Topic(), from.Length > 0 ? HashOf(from) : null, max);
         var answer = await replica.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
         if (answer.Rejection is { } refused)
@@ -98,7 +107,12 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         var streams = page.Streams.Select(each => new ErasedStream($"{each.KeyHash:x16}", each.Version)).ToList();
         var next = page.NextHash?.ToString("x16", CultureInfo.InvariantCulture);
         ReadHeaders.Prove(context.Response.Headers, answer);
-        var reply = new ErasuresReply(page.LastErasure, streams, next) { LastOffset = page.LastOffset, LastAtUnixMs = page.LastAtUnixMs };
+        var reply = new ErasuresReply(page.LastErasure, streams, next)
+        {
+            LastOffset = page.LastOffset,
+            LastAtUnixMs = page.LastAtUnixMs,
+            HasFeed = page.HasFeed,
+        };
         await HttpReads.WriteAsync(context, answer, reply);
     }
 
@@ -109,6 +123,23 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         var save = new SaveStreamSnapshot(context.Topic(), KeyOf(context), body.Offset, snapshot);
         await topics.ChangeAsync(save, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new SavedReply(body.Version));
+    }
+
+    private async Task ListNewErasuresAsync(HttpContext context, NewErasuresQuery query)
+    {
+        if (context.Request.Query["from"].ToString().Length > 0)
+        {
+            throw new BadRequestException("give either from or after");
+        }
+
+        var answer = await replica.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        var page = answer.Rejection is { } refused ? throw new CommandFailedException(Failures.Of(refused)) : (NewErasures)answer.Result!;
+        var streams = page.Erasures.Select(each =>
+            new ErasedStream($"{each.KeyHash:x16}", each.Version) { Erasure = each.Index, LastOffset = each.LastOffset });
+        var next = page.HasMore ? page.Erasures[^1].Index.ToString(CultureInfo.InvariantCulture) : null;
+        ReadHeaders.Prove(context.Response.Headers, answer);
+        var reply = new ErasuresReply(page.LastErasure, [.. streams], next) { HasFeed = true, IsContinuation = page.IsContinuation };
+        await HttpReads.WriteAsync(context, answer, reply);
     }
 }
 

@@ -24,6 +24,9 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     private volatile Admission? _admission;
     private volatile bool _wasSilent;
 
+    /// <summary>Null once it is stored. Two builds with different periods must not overwrite each other at each renewal.</summary>
+    private volatile KeepWorkflows? _unstoredRetention;
+
     /// <summary>The worker's own calls break it too.</summary>
     public Silence Silence => silence;
 
@@ -54,6 +57,8 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     {
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
+        _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs);
+        await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
         var isSupported = await log.IsSupportedAsync(cancellation);
         _admission = new(ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served), isSupported);
         return isSupported ? worker with { Defaults = identity.Defaults } : worker;
@@ -85,7 +90,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         {
             return JsonSerializer.Deserialize<WorkerIdentity>(header, Complete) is { } identity && IsValid(identity)
                 ? identity
-                : throw new JsonException("its instance, defaults or timeout is invalid");
+                : throw new JsonException("its instance, defaults, retention or timeout is invalid");
         }
         catch (JsonException wrong)
         {
@@ -95,6 +100,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
 
     private static bool IsValid(WorkerIdentity identity) => Names.Check("instance", identity.Instance) is null
         && identity.Defaults >= 0
+        && identity.KeepCompletedMs is 0 or (>= WorkerIdentity.MinKeepCompletedMs and <= WorkerIdentity.MaxKeepCompletedMs)
         && identity.SilenceTimeoutMs is 0 or (>= InstanceReport.MinSilenceTimeoutMs and <= InstanceReport.MaxSilenceTimeoutMs);
 
     private static ServedName NameOf(WorkFilter filter, string hub) => filter.Kind switch
@@ -109,6 +115,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         try
         {
             await ClaimAsync(admission.Renewal, Consistency.Local, cancellation);
+            await DeclareRetentionAsync(Consistency.Local, cancellation);
             if (!admission.IsSupported && await log.IsSupportedAsync(cancellation))
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "all members are upgraded: connect again, with the service's defaults");
@@ -117,6 +124,14 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         catch (ReadUnavailableException) when (!admission.IsSupported)
         {
             // Only a majority can agree on the format. The worker keeps its stream through an election.
+        }
+    }
+
+    private async Task DeclareRetentionAsync(Consistency level, CancellationToken cancellation)
+    {
+        if (_unstoredRetention is { } retention && await log.TryDeclareAsync(retention, level, cancellation))
+        {
+            _unstoredRetention = null;
         }
     }
 

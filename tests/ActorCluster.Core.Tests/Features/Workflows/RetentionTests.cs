@@ -1,0 +1,163 @@
+using ActorCluster.Core.Formats;
+using ActorCluster.Core.Services;
+using ActorCluster.Core.Workflows;
+using Xunit;
+using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
+
+namespace ActorCluster.Core.Tests.Workflows;
+
+public sealed class RetentionTests
+{
+    private const long Minute = 60_000;
+    private const long Day = 86_400_000;
+
+    private readonly WorkflowRig _rig = new();
+
+    public RetentionTests() => _rig.Connect();
+
+    [Fact]
+    public void A_declared_period_takes_only_the_completed_instances_of_its_workflows_also_earlier_ones()
+    {
+        Run("old", End());
+        Run("other", End(), name: "mail");
+        Run("terminated", Timer(0, long.MaxValue));
+        _rig.Do(new TerminateWorkflow("terminated", null));
+        _rig.NowUnixMs += 10 * Day;
+        Keep("FLOW", 30 * Day);
+        Run("new", End());
+
+        Assert.Equal("new old other terminated", Pass((20 * Day) - 1));
+        Assert.Equal("new other terminated", Pass(Minute));
+        Assert.Equal("other terminated", Pass(365 * Day));
+        Assert.Equal(long.MaxValue, DueUnixMs(keepEndedMs: 0));
+    }
+
+    [Fact]
+    public void A_declared_period_comes_before_the_setting_until_it_is_taken_back()
+    {
+        Keep("flow", 30 * Day);
+        Run("declared", End());
+        Run("other", End(), name: "mail");
+
+        Assert.Equal("declared", Pass(8 * Day, keepEndedMs: 7 * Day));
+        Keep("flow", 0);
+        Assert.Equal("", Pass(1, keepEndedMs: 7 * Day));
+    }
+
+    [Fact]
+    public void A_longer_period_keeps_what_the_shorter_one_has_not_taken()
+    {
+        Keep("flow", Day);
+        Run("a", End());
+        Pass(Day / 2);
+        Keep("flow", 3 * Day);
+
+        Assert.Equal("a", Pass(2 * Day));
+        Assert.Equal("", Pass(Day));
+    }
+
+    [Fact]
+    public void A_workflow_without_a_hub_has_the_longest_period_of_the_hubs_that_can_run_it()
+    {
+        Keep("flow", Day, hub: "one");
+        Keep("flow", 3 * Day, hub: "two");
+        Run("a", End());
+
+        Assert.Equal("a", Pass(2 * Day));
+        Assert.Equal("", Pass(2 * Day));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_instance_stays_while_it_has_a_problem_an_open_activity_or_a_running_child(bool isDeclared)
+    {
+        var keepEndedMs = isDeclared ? 0 : Minute;
+        Keep("flow", isDeclared ? Minute : 0);
+        Keep("child", isDeclared ? Minute : 0);
+        _rig.Start("problem");
+        _rig.Turn("problem", Activity(0, WorkflowNames.Stuck), End());
+        _rig.Start("activity");
+        _rig.Turn("activity", Activity(0), End());
+        _rig.Start("parent");
+        _rig.Turn("parent", Child(0, "child"), End());
+        _rig.Turn("child", Child(0, "grandchild"), End());
+        _rig.Turn("grandchild");
+        Run("plain", End());
+
+        Assert.Equal("activity child grandchild parent problem", Pass(3 * Minute, keepEndedMs));
+        _rig.Restart();
+        _rig.Do(new RetryParkedWork("problem") { Skips = true });
+        _rig.Finish("activity", 0, Result());
+        _rig.Do(new RaiseWorkflowEvent("grandchild", "go", null));
+        _rig.Turn("grandchild", End());
+        Assert.Equal("", Pass(3 * Minute, keepEndedMs));
+    }
+
+    [Fact]
+    public void The_setting_takes_a_failed_instance_only_after_its_dismissal()
+    {
+        Run("a", Failed("Broken", "it broke"));
+
+        Assert.Equal("a", Pass(2 * Day, keepEndedMs: Day));
+        _rig.Do(new DismissFailure("a", null));
+        Assert.Equal("", Pass(Day, keepEndedMs: Day));
+    }
+
+    [Fact]
+    public void Many_spared_instances_do_not_hold_up_the_others()
+    {
+        foreach (var id in Enumerable.Range(0, 600).Select(number => $"stuck-{number}"))
+        {
+            _rig.Start(id);
+            _rig.Turn(id, Activity(0, WorkflowNames.Stuck), End());
+        }
+
+        _rig.NowUnixMs++;
+        Run("plain", End());
+        Pass(2 * Day, keepEndedMs: Day);
+
+        Assert.Null(_rig.Info("plain"));
+        Assert.Equal(_rig.NowUnixMs + Day, DueUnixMs(keepEndedMs: Day));
+    }
+
+    /// <summary>Members of release 0.9 apply the same entry, and must have the same instances.</summary>
+    [Fact]
+    public void The_setting_spares_nothing_until_the_members_agree()
+    {
+        var rig = new WorkflowRig(isRevised: false);
+        rig.Agree(LogFormat.RunningWork);
+        rig.Connect();
+        rig.Start("a");
+        rig.Turn("a", Activity(0, WorkflowNames.Stuck), End());
+
+        Assert.Equal(1, rig.Pass(2, keepEndedMs: 1));
+    }
+
+    private void Keep(string name, long periodMs, string hub = "")
+    {
+        var declaration = ServiceCoding.Encode(new KeepWorkflows([new(NameKind.Workflow, hub, name)], periodMs));
+        Assert.Null(_rig.Apply(ServiceCoding.Decode(declaration)).Rejection);
+    }
+
+    private void Run(string id, WorkflowEvent action, string name = "flow")
+    {
+        _rig.Start(id, name);
+        _rig.Turn(id, action);
+    }
+
+    private long DueUnixMs(long keepEndedMs) => _rig.Ask<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs)).DueUnixMs;
+
+    /// <summary>Proposes entries only while they are due, as the leader does. Returns the IDs that are left.</summary>
+    private string Pass(long ms, long keepEndedMs = 0)
+    {
+        _rig.NowUnixMs += ms;
+        for (var entries = 0; DueUnixMs(keepEndedMs) <= _rig.NowUnixMs; entries++)
+        {
+            Assert.InRange(entries, 0, 10);
+            _rig.Pass(0, keepEndedMs);
+        }
+
+        return string.Join(' ', _rig.Ask<WorkflowPage>(new WorkflowsQuery(100)).Workflows.Select(each => each.Id).Order());
+    }
+}
