@@ -95,9 +95,14 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void The_setting_takes_a_failed_instance_only_after_its_dismissal()
+    public void The_setting_takes_a_failed_instance_with_the_new_defaults_only_after_its_dismissal()
     {
-        Run("a", Failed("Broken", "it broke"));
+        Run("earlier", Failed("Broken", "it broke"));
+        _rig.Do(new DisconnectWorker(1, long.MaxValue));
+        _rig.Do(new ExpireWorker(1, 0));
+        _rig.Do(new ConnectWorker(WorkerOf(2) with { Defaults = 10 }));
+        _rig.Start("a");
+        _rig.Complete(Assert.Single(_rig.Held(worker: 2)), Failed("Broken", "it broke"));
 
         Assert.Equal("a", Pass(2 * Day, keepEndedMs: Day));
         _rig.Do(new DismissFailure("a", null));

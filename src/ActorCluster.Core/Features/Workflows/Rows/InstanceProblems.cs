@@ -7,8 +7,8 @@ namespace ActorCluster.Core.Workflows.Rows;
 /// </summary>
 internal static class InstanceProblems
 {
-    public static bool Has(IStoreReader rows, Instance instance) =>
-        OpenFailures.Has(rows, instance) || rows.RowsWithPrefix(WorkflowTables.Parked, WorkflowTables.KeyOf(instance.Id)).Any();
+    public static bool Has(IStoreReader rows, Instance instance, bool withFailure) => (withFailure && OpenFailures.Has(rows, instance))
+        || rows.RowsWithPrefix(WorkflowTables.Parked, WorkflowTables.KeyOf(instance.Id)).Any();
 
     /// <summary>The ended instances that have a problem, in no order. It reads no instance without one.</summary>
     /// <param name="rows">The state.</param>

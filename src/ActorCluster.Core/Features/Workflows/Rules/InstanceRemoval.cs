@@ -9,14 +9,14 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal static class InstanceRemoval
 {
     /// <summary>Completes "The instance"; null if nothing of the instance itself is in the way.</summary>
-    public static string? ObstacleOf(IStoreReader rows, Instance instance)
+    public static string? ObstacleOf(IStoreReader rows, Instance instance, bool countsFailure = true)
     {
         if (!instance.Status.IsEnded())
         {
             return $"is {instance.Status.Text()}";
         }
 
-        if (InstanceProblems.Has(rows, instance))
+        if (InstanceProblems.Has(rows, instance, countsFailure))
         {
             return "has a problem";
         }

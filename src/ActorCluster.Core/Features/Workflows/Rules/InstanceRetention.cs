@@ -113,7 +113,8 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
             return 0;
         }
 
-        if (InstanceRemoval.ObstacleOf(Store, instance) is not null
+        // A program without the new defaults may fail instances as a matter of course, and rely on the setting to remove them.
+        if (InstanceRemoval.ObstacleOf(Store, instance, countsFailure: instance.Defaults > 0) is not null
             || InstanceRemoval.Below(Store, instance).Any(child => !child.Status.IsEnded()))
         {
             _spared.Add(workflows.NowUnixMs + Math.Clamp(periodMs, MinuteMs, DayMs), id);
