@@ -161,7 +161,7 @@ public static class WorkflowExtensions
         ArgumentNullException.ThrowIfNull(context);
         CanceledRun.Current?.IsHandledByCode = true;
         var canceled = OrchestratorState.Of(context).Canceled;
-        return (context as WatchedContext)?.Watch.Begin(() => canceled, isTimer: false) ?? canceled;
+        return (context as WatchedContext)?.Watch.Begin(() => canceled) ?? canceled;
     }
 
     /// <summary>

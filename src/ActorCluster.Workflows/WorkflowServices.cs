@@ -160,7 +160,7 @@ public static class WorkflowServices
     /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
     /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception.
     /// </summary>
-    /// <typeparam name="TException">The exception's class or a base class. For a decision, only the class itself counts.</typeparam>
+    /// <typeparam name="TException">The exception's class, or a base class.</typeparam>
     /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
     public static IDurableTaskWorkerBuilder AddOrdinaryOutcome<TException>(this IDurableTaskWorkerBuilder worker)
         where TException : Exception

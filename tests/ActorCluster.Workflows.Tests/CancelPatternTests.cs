@@ -139,19 +139,24 @@ public sealed class CancelPatternTests : ServiceDeployments
         Assert.Equal(Patterns.Length, await WorkflowReplay.VerifyAsync(Cluster.ExportWorkflowHistoriesAsync("flow"), Register));
     }
 
-    [Fact]
-    public async Task An_operator_s_retry_takes_an_unmarked_step()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_operator_s_retry_takes_an_unmarked_step_also_after_a_deployment_has_marked_it(bool deploysMark)
     {
-        await DeployServiceAsync(Register);
-        await StartAsync("catch and return");
+        var isMarked = false;
+        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", context =>
+            Finally(Event, _ => isMarked ? context.CleanUpAsync(() => Refund(context)) : Refund(context))(context)));
+        await StartAsync();
         await Clock.SettleAsync();
-        await CancelAsync("catch and return");
-        await ProblemAsync(WaitProblem.Parked, "catch and return");
+        await CancelAsync();
+        await ProblemAsync(WaitProblem.Parked);
 
-        await RetryAsync("catch and return");
+        isMarked = deploysMark;
+        await RetryAsync();
 
-        await EndAsync("catch and return");
-        Assert.Equal("refund, terminated", await OutcomeOfAsync("catch and return"));
+        await EndAsync();
+        Assert.Equal("refund, terminated", await OutcomeOfAsync("a"));
     }
 
     [Fact]

@@ -34,17 +34,19 @@ public sealed class LoudFailureTests : ServiceDeployments
     [InlineData("activity")]
     [InlineData("child")]
     [InlineData("decision")]
+    [InlineData("deciding child")]
     public async Task An_ordinary_outcome_is_neither_logged_nor_a_problem(string thrower)
     {
         await DeployServiceAsync(
             tasks => tasks
                 .AddActivityFunc("charge", bool (_) => throw new DeclinedException())
                 .AddOrchestratorFunc("child", context => context.CallActivityAsync("charge"))
+                .AddOrchestratorFunc("deciding child", DecideAsync)
                 .AddOrchestratorFunc("flow", context => thrower switch
                 {
                     "activity" => context.CallActivityAsync("charge"),
-                    "child" => context.CallSubOrchestratorAsync("child"),
-                    "decision" => context.UpdateAsync<Shelf>("cups", _ => throw new DeclinedException()),
+                    "child" or "deciding child" => context.CallSubOrchestratorAsync(thrower),
+                    "decision" => DecideAsync(context),
                     _ => throw new DeclinedException(),
                 }),
             configure: worker => worker.AddOrdinaryOutcome<DeclinedException>());
@@ -53,6 +55,8 @@ public sealed class LoudFailureTests : ServiceDeployments
         Assert.Equal(OrchestrationRuntimeStatus.Failed, (await EndAsync()).RuntimeStatus);
         Assert.Empty((await InfoAsync()).Waits);
         Assert.Empty(Log.Lines);
+
+        static Task DecideAsync(TaskOrchestrationContext context) => context.UpdateAsync<Shelf>("cups", _ => throw new ExpiredException());
     }
 
     [Fact]
@@ -91,17 +95,18 @@ public sealed class LoudFailureTests : ServiceDeployments
     }
 
     [Fact]
-    public async Task A_timer_that_outlives_its_code_is_named_and_hides_no_exception()
+    public async Task A_timer_that_outlives_its_code_is_named_and_delays_no_failure()
     {
         await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
         {
-            await Task.WhenAny(context.CreateTimer(TimeSpan.FromDays(3), default), context.CallActivityAsync("step", "ask"));
-            throw new FormatException("a bug");
+            await Task.WhenAny(context.CreateTimer(TimeSpan.FromDays(9), default), context.CallActivityAsync("step", "ask"));
+            return context.InstanceId == "returns" ? true : throw new FormatException("a bug");
         }));
-        await StartAsync();
 
-        await Log.WaitForAsync("keeps running until its timer fires");
-        await Log.WaitForAsync("Error: Workflow instance a of flow has failed: a bug");
+        await Task.WhenAll(StartAsync("returns"), StartAsync("throws"));
+
+        await Log.WaitForAsync("instance returns of flow has ended, but the instance keeps running until its timer fires");
+        Assert.Contains("a bug", await ProblemAsync(WaitProblem.Failed, "throws"));
     }
 
     [Theory]
@@ -129,5 +134,7 @@ public sealed class LoudFailureTests : ServiceDeployments
 
     private bool HasWarning => Node.Replica.Status().Warnings.Any(text => text.Contains("--problem failed"));
 
-    private sealed class DeclinedException() : Exception("the card was declined");
+    private class DeclinedException() : Exception("the card was declined");
+
+    private sealed class ExpiredException : DeclinedException;
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.Workflows;
@@ -88,6 +89,48 @@ public sealed class WaitingForFixTests : ServiceDeployments
 
         Assert.Equal("True", (await EndAsync()).ReadOutputAs<string>());
         Assert.Equal("reserve", Steps);
+    }
+
+    [Theory]
+    [InlineData(true, "approved")]
+    [InlineData(false, "too late")]
+    public async Task A_deadline_waits_for_the_decision_on_an_unreadable_signal(bool isCorrectedInTime, string outcome)
+    {
+        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            var approved = context.WaitForExternalEvent<bool>("answer");
+            return await Task.WhenAny(context.CreateTimer(TimeSpan.FromDays(1), default), approved) == approved ? "approved" : "too late";
+        }));
+        await StartAsync();
+        await Client.RaiseEventAsync("a", "answer", "yes");
+        await (isCorrectedInTime ? Client.RaiseEventAsync("a", "answer", true) : Task.CompletedTask);
+        await Clock.AdvanceAsync(TimeSpan.FromDays(2));
+
+        await SkipAsync();
+
+        Assert.Equal(outcome, (await EndAsync()).ReadOutputAs<string>());
+    }
+
+    [Fact]
+    public async Task A_skipped_commit_throws()
+    {
+        await DeployServiceAsync(tasks => tasks
+            .AddActivityFunc("charge", _ => FillableDisk.Show(Node.Replica, freeMiB: 10))
+            .AddOrchestratorFunc("flow", async context =>
+            {
+                await context.CallActivityAsync("charge");
+                await context.UpdateAsync<Shelf>("cups", _ => [new Filled(1)]);
+            }));
+        await StartAsync();
+        await ProblemAsync(WaitProblem.Retrying);
+
+        var skip = new ApiRequest(HttpMethod.Post, "/v1/workflows/a/skip?activity=actorcluster.commit");
+        await Eventually.HoldsAsync("the skip has met a pause", TrySkipAsync);
+
+        Assert.Contains("an operator has skipped the commit", (await EndAsync()).FailureDetails?.ErrorMessage);
+
+        async Task<bool> TrySkipAsync() =>
+            await Record.ExceptionAsync(() => ((ActorClusterClient)Cluster).Calls.SendAsync(skip, Repetition.Idempotent, default)) is null;
     }
 
     [Fact]

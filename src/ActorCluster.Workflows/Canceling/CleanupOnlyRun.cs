@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Canceling;
@@ -7,11 +8,12 @@ namespace ActorCluster.Workflows.Canceling;
 /// step is parked until an operator retries or skips it. Within a canceled scope it is refused instead, so that the compensations need not
 /// wait; the cluster then lists it as a problem.
 /// </summary>
-internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExceptions exceptions) : CanceledRun(sdk, exceptions)
+internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExceptions exceptions, RecordedQuestions questions)
+    : CanceledRun(sdk, exceptions)
 {
-    protected override bool SparesLockedCalls => false;
+    private int _stepsAfterNotice;
 
-    private bool MustAsk => HasNotice && !IsInCanceledScope && ScopePart.Current is not { IsUndoing: true };
+    protected override bool SparesLockedCalls => false;
 
     public override async Task<object?> RunAsync(Func<Task<object?>> code)
     {
@@ -21,14 +23,16 @@ internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExcepti
 
     public override Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
-        return base.Begin(kind, MustAsk ? CallIfAllowedAsync : call, name);
+        var subject = SubjectOfQuestion();
+        return base.Begin(kind, subject is null ? call : CallIfAllowedAsync, name);
 
-        async Task<T> CallIfAllowedAsync() => await AskAsync(name) ? await call() : throw Exceptions.Of(kind, name);
+        async Task<T> CallIfAllowedAsync() => await AskAsync(subject, name) ? await call() : throw Exceptions.Of(kind, name);
     }
 
     public override void Send(string name, Action send)
     {
-        if (MustAsk)
+        var subject = SubjectOfQuestion();
+        if (subject is not null)
         {
             _ = base.Begin(WaitKind.Entity, SendIfAllowedAsync, name);
         }
@@ -39,7 +43,7 @@ internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExcepti
 
         async Task<bool> SendIfAllowedAsync()
         {
-            var isAllowed = await AskAsync(name);
+            var isAllowed = await AskAsync(subject, name);
             if (isAllowed)
             {
                 send();
@@ -49,8 +53,22 @@ internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExcepti
         }
     }
 
-    private Task<bool> AskAsync(string name) => OrchestratorState.AskToRetryAsync(
+    /// <summary>Counts a step. Returns null if it needs no operator. One that was parked stays so when a deployment marks it.</summary>
+    private string? SubjectOfQuestion()
+    {
+        if (!HasNotice)
+        {
+            return null;
+        }
+
+        var subject = $"step {++_stepsAfterNotice} after the cancel";
+        var isUnmarked = !IsInCanceledScope && ScopePart.Current is not { IsUndoing: true };
+        return isUnmarked || questions.CountOf(subject) > 0 ? subject : null;
+    }
+
+    private Task<bool> AskAsync(string subject, string name) => RecordedQuestions.AskToRetryAsync(
         Sdk,
+        subject,
         $"the instance is canceled, and its step '{name}' is not marked as cleanup: retry to take the step, or skip it. "
         + "Put cleanup into context.CleanUpAsync or a compensation");
 }

@@ -5,16 +5,18 @@ namespace ActorCluster.Workflows.Failures;
 /// <summary>The exceptions that a service has declared with <see cref="WorkflowServices.AddOrdinaryOutcome{TException}"/>.</summary>
 internal sealed class OrdinaryOutcomes
 {
+    /// <summary>A tag of an instance's end, for the cluster, and a property of its failure, for its parent.</summary>
+    public const string Mark = "actorcluster.ordinary";
+
     public List<Type> Types { get; } = [];
 
     /// <summary>Whether an exception is declared, or only reports that an activity, a child or a decision has thrown such a one.</summary>
-    public bool Include(Exception? thrown) => Types.Exists(type => thrown switch
+    public bool Include(Exception? thrown) => Types.Exists(type => type.IsInstanceOfType(thrown)) || thrown switch
     {
-        TaskFailedException failed when IsCausedBy(failed.FailureDetails, type) => true,
-        DecisionRefusedException refused when refused.ErrorType == $"{type}" => true,
-        _ => type.IsInstanceOfType(thrown),
-    });
+        TaskFailedException failed => Include(failed.FailureDetails),
+        DecisionRefusedException refused => Include(new TaskFailureDetails(refused.ErrorType, refused.Message, null, null, null)),
+        _ => false,
+    };
 
-    private static bool IsCausedBy(TaskFailureDetails failure, Type type) => failure.IsCausedBy(type)
-        || (failure.ErrorType == typeof(TaskFailedException).FullName && failure.InnerFailure is { } inner && IsCausedBy(inner, type));
+    private bool Include(TaskFailureDetails failure) => failure.Properties?.ContainsKey(Mark) == true || Types.Exists(failure.IsCausedBy);
 }

@@ -10,7 +10,6 @@ namespace ActorCluster.Workflows.Failures;
 internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes)
 {
     private const string StalledError = "actorcluster.stalled";
-    private const string OrdinaryTag = "actorcluster.ordinary";
 
     public void Review(RunningActivity? activity, P.ActivityResponse response)
     {
@@ -80,7 +79,8 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         }
         else if (outcomes.Value.Include(thrown))
         {
-            end?.Tags[OrdinaryTag] = "true";
+            end?.Tags[OrdinaryOutcomes.Mark] = "true";
+            failure?.Properties[OrdinaryOutcomes.Mark] = new() { BoolValue = true };
         }
         else if ((failure is not null || turn.Thrown is { IsNew: true }) && !CancelExceptions.IsCancel(thrown))
         {

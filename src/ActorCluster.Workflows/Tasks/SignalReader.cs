@@ -1,41 +1,66 @@
-using System.Globalization;
 using Microsoft.DurableTask;
-using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
 /// Converts the external events of one replay. The SDK would end the instance at an event that it cannot convert, and run no compensation.
-/// Here the wait is parked instead: a retry converts the event again, and a skip drops it. This is orchestrator code.
+/// Here the wait is parked instead: a retry converts the event again, and a skip drops it. Timers are held back meanwhile, so that no
+/// deadline wins against an event that came in time. This is orchestrator code.
 /// </summary>
-/// <remarks>Fixed code can convert the event, but must still replay the parked step. So that step's tag has the event's number.</remarks>
-internal sealed class SignalReader(TaskOrchestrationContext context, DataConverter values, P.OrchestratorRequest turn)
+internal sealed class SignalReader(TaskOrchestrationContext context, DataConverter values, RecordedQuestions questions)
 {
-    private const string Tag = "actorcluster.unreadable";
-
+    private readonly List<TaskCompletionSource> _holds = [];
     private int _received;
 
-    /// <summary>How often the history has parked the wait for each event.</summary>
-    private Dictionary<string, int> Recorded => field ??= turn.PastEvents
-        .Select(each => each.TaskScheduled?.Tags.GetValueOrDefault(Tag)).OfType<string>().CountBy(number => number).ToDictionary();
+    public Task<T> ReadAsync<T>(string name, CancellationToken cancellation)
+    {
+        var result = new TaskCompletionSource<T>();
+        var hold = new Hold(_holds);
+        _ = ForwardAsync(ReceiveAsync<T>(name, hold, cancellation));
+        return result.Task;
 
-    public async Task<T> ReadAsync<T>(string name, CancellationToken cancellation)
+        // The code must get the event before any timer.
+        async Task ForwardAsync(Task<T> read)
+        {
+            await Task.WhenAny(read);
+            result.SetFromTask(read);
+            hold.Release();
+        }
+    }
+
+    /// <summary>Completes when the timer has fired, and no wait is parked.</summary>
+    public async Task HoldAsync(Task timer)
+    {
+        await timer;
+        while (_holds is [var hold, ..])
+        {
+            await hold.Task;
+        }
+    }
+
+    private async Task<T> ReceiveAsync<T>(string name, Hold hold, CancellationToken cancellation)
     {
         while (true)
         {
-            var text = (await context.WaitForExternalEvent<RawValue?>(name, cancellation))?.Text;
-            var number = (++_received).ToString(CultureInfo.InvariantCulture);
-            var options = new TaskOptions().WithTag(Tag, number);
+            var next = context.WaitForExternalEvent<RawValue?>(name, cancellation);
+            if (!next.IsCompleted)
+            {
+                hold.Release();
+            }
+
+            var text = (await next)?.Text;
+            var subject = $"signal {++_received}";
             for (var attempt = 0; ; attempt++)
             {
                 var problem = TryConvert<T>(text, out var value);
-                if (problem is null && attempt >= Recorded.GetValueOrDefault(number))
+                if (problem is null && attempt >= questions.CountOf(subject))
                 {
                     return value;
                 }
 
+                hold.Take();
                 var reason = $"the signal '{name}' is no {typeof(T).Name}: retry after a fix, or skip to drop the signal. {problem}";
-                if (!await OrchestratorState.AskToRetryAsync(context, reason, options))
+                if (!await RecordedQuestions.AskToRetryAsync(context, subject, reason))
                 {
                     break;
                 }
@@ -61,6 +86,31 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
             return cause.Message; // The application's converters and constructors throw all kinds.
+        }
+    }
+
+    /// <summary>One wait's hold on the timers.</summary>
+    private sealed class Hold(List<TaskCompletionSource> all)
+    {
+        private TaskCompletionSource? _taken;
+
+        public void Take()
+        {
+            if (_taken is null)
+            {
+                _taken = new();
+                all.Add(_taken);
+            }
+        }
+
+        public void Release()
+        {
+            if (_taken is { } taken)
+            {
+                _taken = null;
+                all.Remove(taken);
+                taken.SetResult();
+            }
         }
     }
 }

@@ -20,12 +20,15 @@ internal sealed class TurnWatch(Action hasLeftTurn)
 
     private readonly SynchronizationContext? _turn = SynchronizationContext.Current;
     private readonly List<Task> _waits = [];
-    private readonly List<Task> _timers = [];
+    private readonly List<(Task Fired, CancellationTokenSource Cancellation)> _timers = [];
+    private bool _hasDroppedTimers;
     private volatile bool _hasLeftTurn;
     private volatile bool _hasCodeEnded;
 
     /// <summary>Whether the code has ended, but the SDK will not end its instance before a timer fires.</summary>
-    public bool HasLeftTimer => _hasCodeEnded && _timers.Exists(IsOpen);
+    public bool HasLeftTimer => _hasCodeEnded && HasOpenTimer;
+
+    private bool HasOpenTimer => _timers.Exists(timer => IsOpen(timer.Fired));
 
     /// <summary>Returns false outside the turn. The SDK's context must not be called there, because it is not thread-safe.</summary>
     public bool Admit()
@@ -41,11 +44,44 @@ internal sealed class TurnWatch(Action hasLeftTurn)
     }
 
     /// <summary>Outside the turn, the wait never ends. An exception would run the code's own handlers there.</summary>
-    public Task<T> Begin<T>(Func<Task<T>> call) => Admit() ? Add(_waits, call()) : new TaskCompletionSource<T>().Task;
+    public Task<T> Begin<T>(Func<Task<T>> call) => Admit() ? Add(call()) : new TaskCompletionSource<T>().Task;
 
     /// <inheritdoc cref="Begin{T}"/>
-    public Task Begin(Func<Task> call, bool isTimer) =>
-        Admit() ? Add(isTimer ? _timers : _waits, call()) : new TaskCompletionSource().Task;
+    public Task Begin(Func<Task> call) => Admit() ? Add(call()) : new TaskCompletionSource().Task;
+
+    /// <inheritdoc cref="Begin{T}"/>
+    public Task BeginTimer(Func<CancellationToken, Task> create, CancellationToken cancellation)
+    {
+        var result = new TaskCompletionSource();
+        if (Admit())
+        {
+            var own = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            _timers.Add((result.Task, own));
+            _ = ForwardAsync(create(own.Token));
+        }
+
+        return result.Task;
+
+        async Task ForwardAsync(Task timer)
+        {
+            await Task.WhenAny(timer);
+            if (!_hasDroppedTimers)
+            {
+                result.SetFromTask(timer);
+            }
+        }
+    }
+
+    /// <summary>The code has thrown. The SDK would report that only when its timers have fired. Their branches never go on.</summary>
+    public void DropTimers()
+    {
+        if (Admit())
+        {
+            _hasDroppedTimers = true;
+            _timers.ForEach(timer => timer.Cancellation.Cancel());
+            _timers.Clear();
+        }
+    }
 
     public void NoteEndOfCode() => _hasCodeEnded = Admit();
 
@@ -53,7 +89,7 @@ internal sealed class TurnWatch(Action hasLeftTurn)
     /// <param name="bringsProgress">Whether the turn's response ends the instance, or has a step whose result starts a turn.</param>
     public string? FindStall(bool bringsProgress)
     {
-        var canGoOn = bringsProgress || _hasCodeEnded || _waits.Exists(IsOpen) || _timers.Exists(IsOpen);
+        var canGoOn = bringsProgress || _hasCodeEnded || _waits.Exists(IsOpen) || HasOpenTimer;
         if (_hasLeftTurn)
         {
             return LeftTurn;
@@ -64,10 +100,10 @@ internal sealed class TurnWatch(Action hasLeftTurn)
 
     private static bool IsOpen(Task wait) => !wait.IsCompleted;
 
-    private static TTask Add<TTask>(List<Task> waits, TTask wait)
+    private TTask Add<TTask>(TTask wait)
         where TTask : Task
     {
-        waits.Add(wait);
+        _waits.Add(wait);
         return wait;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch w
         watch.Begin(() => Inner.CallSubOrchestratorAsync<T>(orchestratorName, input, options));
 
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) =>
-        watch.Begin(() => Inner.CreateTimer(fireAt, cancellationToken), isTimer: true);
+        watch.BeginTimer(token => signals.HoldAsync(Inner.CreateTimer(fireAt, token)), cancellationToken);
 
     public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default)
     {
@@ -46,11 +46,11 @@ internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch w
 
         public override Task CallEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
-            watch.Begin(() => inner.CallEntityAsync(id, operationName, input, options), isTimer: false);
+            watch.Begin(() => inner.CallEntityAsync(id, operationName, input, options));
 
         public override Task SignalEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, SignalEntityOptions? options = null) =>
-            watch.Begin(() => inner.SignalEntityAsync(id, operationName, input, options), isTimer: false);
+            watch.Begin(() => inner.SignalEntityAsync(id, operationName, input, options));
 
         public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>
             watch.Begin(() => inner.LockEntitiesAsync(entityIds));

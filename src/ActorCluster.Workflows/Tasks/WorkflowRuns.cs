@@ -35,7 +35,7 @@ internal sealed class WorkflowRuns(
         if (turn.HasNewDefaults)
         {
             turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn));
-            context = new WatchedContext(context, turn.Watch, new(context, Values, turn.Request));
+            context = new WatchedContext(context, turn.Watch, new(context, Values, new(turn.Request)));
         }
 
         try
@@ -45,6 +45,11 @@ internal sealed class WorkflowRuns(
         catch (Exception failure)
         {
             turn.Thrown = new(failure, IsNew: !sdk.IsReplaying);
+            if (run is null)
+            {
+                turn.Watch?.DropTimers();
+            }
+
             throw;
         }
         finally
@@ -60,7 +65,8 @@ internal sealed class WorkflowRuns(
             return new EarlierCanceledRun(sdk, steps);
         }
 
-        return turn.HasNewDefaults ? new CleanupOnlyRun(sdk, exceptions.Get(worker)) : new CanceledRun(sdk, exceptions.Get(worker));
+        var thrown = exceptions.Get(worker);
+        return turn.HasNewDefaults ? new CleanupOnlyRun(sdk, thrown, new(turn.Request)) : new CanceledRun(sdk, thrown);
     }
 
     private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator

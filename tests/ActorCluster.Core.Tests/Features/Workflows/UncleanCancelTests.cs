@@ -54,6 +54,16 @@ public sealed class UncleanCancelTests
     }
 
     [Fact]
+    public void A_call_of_an_entity_cannot_be_withdrawn_and_is_a_problem()
+    {
+        _rig.Turn("a", new WorkflowEvent(WorkflowEventKind.EntityCalled) { TaskId = 0, Target = "@a@1", Name = "Add", RequestId = "r" });
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Turn("a", End(WorkflowStatus.Failed));
+
+        Assert.Equal($"operation 'Add' of entity '@a@1' {Problem}", Assert.Single(_rig.Parked()).Reason);
+    }
+
+    [Fact]
     public void A_debit_that_fails_is_no_problem()
     {
         _rig.Complete(CancelDuringDebit("a"), Failure());

@@ -74,11 +74,11 @@ internal sealed class CleanupSteps
         step.Action is not { Kind: Kind.ActivityScheduled, Name: not WorkflowNames.Commit }
         || !WorkflowTags.IsWithin(scope, step.Action.Tag(WorkflowTags.Undoes)));
 
-    /// <summary>Names the activities and children that have succeeded although they were interrupted, also within children.</summary>
+    /// <summary>Names the interrupted work that has succeeded, also in children. An entity's call cannot be withdrawn.</summary>
     public List<string> CompletedDuringCancel()
     {
         var late = LateResults.Of(_rows, _instance);
-        var own = _interrupted.Where(step => step.Action.Kind != Kind.EntityCalled && step.HasCompleted(late));
+        var own = _interrupted.Where(step => step.HasCompleted(late) || step is { Action.Kind: Kind.EntityCalled, Result: null });
         return [.. own.Select(step => NameOf(step.Action)), .. late.Values.Where(text => text != "").Order(StringComparer.Ordinal)];
     }
 

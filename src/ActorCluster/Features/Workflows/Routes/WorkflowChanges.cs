@@ -184,12 +184,17 @@ internal sealed class WorkflowChanges(WorkflowService service)
             waits.Where(wait => wait.TaskId is not null).Take(MaxTasksNamed).Select(wait => $"; task {wait.TaskId} is '{wait.Activity}'"));
     }
 
-    private static WorkflowOperation ChangeOf(string id, Wait wait, WorkAction action, string? text) => new ResolveWork(id, action)
+    /// <summary>A skipped commit fails, because the code would take a result for the proof that its changes are stored.</summary>
+    private static WorkflowOperation ChangeOf(string id, Wait wait, WorkAction action, string? text)
     {
-        TaskId = wait.TaskId ?? WorkflowEvent.NoTask,
-        Activity = wait.Kind == WaitKind.Retry ? wait.Activity : null,
-        Text = text,
-    };
+        var skipsCommit = action == WorkAction.Skip && wait.Activity == WorkflowNames.Commit;
+        return new ResolveWork(id, skipsCommit ? WorkAction.Fail : action)
+        {
+            TaskId = wait.TaskId ?? WorkflowEvent.NoTask,
+            Activity = wait.Kind == WaitKind.Retry ? wait.Activity : null,
+            Text = skipsCommit ? "an operator has skipped the commit, so nothing was changed" : text,
+        };
+    }
 
     private static WorkflowOperation Guarded(WorkflowInfo instance, WorkflowOperation change) =>
         new GuardedChange(instance.Id, instance.ExecutionId, change);
