@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Topics.Publishing;
@@ -63,7 +64,7 @@ public static class DbContextServices
     {
         var age = keepFor ?? TimeSpan.FromDays(7);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
-        services.GuardTenants<TContext>();
+        services.GuardContext<TContext>();
         services.ReapTransactions<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
             new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)),
@@ -123,7 +124,7 @@ public static class DbContextServices
         }
 
         var topics = methods.Readers.ConvertAll(reader => reader.Topic!.Name);
-        return services.AddProjection<TContext, TProjection>(name, topics, options, methods.Bind);
+        return services.AddProjection<TContext, TProjection>(name, topics, options, methods.Bind, methods.Read);
     }
 
     /// <summary>Adds a projection, which one instance runs at a time, and <see cref="DbProjections{TContext}"/>.</summary>
@@ -175,7 +176,7 @@ public static class DbContextServices
 
     private static IServiceCollection AddProjection<TContext, TProjection>(
         this IServiceCollection services, string name, List<string> topics, DbProjectionOptions options,
-        Func<TProjection, TContext, string, ProjectionCalls> bind)
+        Func<TProjection, TContext, string, ProjectionCalls> bind, Action<string, Event>? read = null)
         where TContext : DbContext
         where TProjection : class
     {
@@ -183,6 +184,12 @@ public static class DbContextServices
         topics.ForEach(topic => ArgumentException.ThrowIfNullOrWhiteSpace(topic));
         var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
         var followsErasures = typeof(TProjection).IsAssignableTo(typeof(IErasureProjection<TContext>));
+        if (followsErasures && options.MergeTopics && topics.Count > 1)
+        {
+            // Another topic's run could apply a stream's new events before its erasure, which would then delete their rows.
+            throw new InvalidOperationException($"{typeof(TProjection).Name} reacts to erasures, so it cannot have MergeTopics");
+        }
+
         var parts = topics.ConvertAll(topic =>
             new ProjectionDefinition(typeof(TProjection), topics.Count == 1 ? name : $"{name}:{topic}", topic, spaces, Open)
             {
@@ -214,6 +221,8 @@ public static class DbContextServices
                 Erase = followsErasures ? EraseAsync : null,
                 Version = options.Version,
                 RebuildsAfterRestore = options.RebuildAfterRestore,
+                Read = read is null ? null : each => read(site.Topic, each),
+                MergesTopics = options.MergeTopics && topics.Count > 1,
             };
     }
 
@@ -221,15 +230,16 @@ public static class DbContextServices
         this IServiceCollection services, SpacePattern? spaces, Func<IServiceProvider, List<ProjectionDefinition>> definitions)
         where TContext : DbContext
     {
-        services.GuardTenants<TContext>();
+        services.GuardContext<TContext>();
         services.ReapTransactions<TContext>();
         services.TryAddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         services.AddSingleton(host =>
             new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitForAllAsync(stop)));
+        CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
         return spaces is null
-            ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each, InstanceOf(host)))])
+            ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each))])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);
 
         static ProjectionSet SetOf(IServiceProvider host) => host.GetRequiredKeyedService<ProjectionSet>(typeof(TContext));
@@ -239,7 +249,11 @@ public static class DbContextServices
             var classes = host.GetKeyedServices<ProjectionDefinition>(typeof(TContext));
             var tables = host.GetService<AggregateTables<TContext>>()?.All ?? [];
             var database = DatabaseOf<TContext>(host);
-            var set = new ProjectionSet([.. classes, .. tables], database, ClusterOf(host), TimeOf(host), LoggersOf(host));
+            var set = new ProjectionSet([.. classes, .. tables], database, ClusterOf(host), TimeOf(host), LoggersOf(host))
+            {
+                Defaults = NewDefaults.Of(host),
+                Instance = InstanceOf(host),
+            };
             if (host.GetService<IMeterFactory>() is { } meters)
             {
                 ProjectionMetrics.Observe(meters, database.Name, () => set.Statuses);
@@ -256,7 +270,7 @@ public static class DbContextServices
         var signal = new CommitSignal { Next = new() };
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(interval, TimeSpan.Zero, nameof(pollInterval));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(interval, TimeSpan.FromDays(1), nameof(pollInterval));
-        services.GuardTenants<TContext>();
+        services.GuardContext<TContext>();
         services.AddOnce(provider => new Outbox<TContext>(
             DatabaseOf<TContext>(provider), ClusterOf(provider), spaces, signal, RelayedOf<TContext>(provider), TimeOf(provider),
             LogOf(provider))
@@ -283,7 +297,7 @@ public static class DbContextServices
         static OutboxRelay RelayIn(IServiceProvider provider) => provider.GetRequiredKeyedService<OutboxRelay>(typeof(TContext));
     }
 
-    private static void GuardTenants<TContext>(this IServiceCollection services)
+    private static void GuardContext<TContext>(this IServiceCollection services)
         where TContext : DbContext
     {
         if (services.Any(each => each.ServiceType == typeof(TenantGuard) && Equals(each.ServiceKey, typeof(TContext))))
@@ -291,6 +305,7 @@ public static class DbContextServices
             return;
         }
 
+        services.AddSingleton<IHostedService>(host => new ProviderWarning(DatabaseOf<TContext>(host), LogOf(host)));
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
             new TenantGuard(new(host.GetService<IActorCluster>, TimeOf(host), LogOf(host))));
         services.ConfigureDbContext<TContext>((host, options) =>

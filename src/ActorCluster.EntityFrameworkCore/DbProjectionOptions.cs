@@ -10,6 +10,13 @@ public sealed class DbProjectionOptions
     public bool SkipOtherTypes { get; set; }
 
     /// <summary>
+    /// Whether the events of several topics are applied in the order of their <c>OriginalAt</c>, also in a rebuild. Each topic keeps its
+    /// own order, and events of one millisecond have no promised order. An event that fails then stops all topics. By default the topics
+    /// are independent. Raise <see cref="Version"/> when you turn this on.
+    /// </summary>
+    public bool MergeTopics { get; set; }
+
+    /// <summary>
     /// Raise it when the class changes. The first instance with the higher version that runs the projection rebuilds it, as
     /// <see cref="DbProjections{TContext}.RebuildAsync(string, long, CancellationToken)"/> does. The default is 0.
     /// </summary>

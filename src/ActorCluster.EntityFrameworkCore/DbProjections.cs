@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
@@ -43,8 +44,8 @@ public sealed class DbProjections<TContext>
 
     /// <summary>
     /// Waits until the rows include every event that was published before this call, and until outdated rows of an aggregate are repaired.
-    /// After a deployment, it takes the rows for right once the first 2,000 were, unless the check finds a wrong one. Pass
-    /// <see cref="AcceptedRows.None"/> to wait for the whole check. For events in an outbox, first await
+    /// After a deployment, it takes the rows for right once a sample of the rows and streams was, unless the check finds a wrong one.
+    /// Pass <see cref="AcceptedRows.None"/> to wait for the whole check. For events in an outbox, first await
     /// <see cref="Outbox{TContext}.FlushAsync"/>.
     /// </summary>
     /// <param name="name">The projection.</param>
@@ -149,14 +150,17 @@ public sealed class DbProjections<TContext>
         await WakeSpaceAsync(Find(name), cancellationToken).ConfigureAwait(false);
     }
 
-    private ProjectionWait WaitFor(ProjectionDefinition definition, ProjectionTable table, AcceptedRows? accepted) => new(table)
+    private ProjectionWait WaitFor(ProjectionDefinition definition, ProjectionTable table, AcceptedRows? accepted)
     {
-        AcceptsParked = accepted?.HasFlag(AcceptedRows.Parked) == true,
-        AcceptsOutdated = accepted?.HasFlag(AcceptedRows.Outdated) == true,
-        AcceptsSample = accepted is null,
-        MayTakeOver = _host is { ApplicationStarted.IsCancellationRequested: true, ApplicationStopping.IsCancellationRequested: false },
-        WakeSpaceAsync = cancellation => WakeSpaceAsync(definition, cancellation),
-    };
+        var isRunning = _host is { ApplicationStarted.IsCancellationRequested: true, ApplicationStopping.IsCancellationRequested: false };
+        var state = new WaitState(MayTakeOver: isRunning, table.StuckTimeout)
+        {
+            AcceptsParked = accepted?.HasFlag(AcceptedRows.Parked) == true,
+            AcceptsOutdated = accepted?.HasFlag(AcceptedRows.Outdated) == true,
+            AcceptsSample = accepted is null,
+        };
+        return new(table, state, cancellation => WakeSpaceAsync(definition, cancellation));
+    }
 
     /// <summary>The instances look for work in an idle space only after a write there.</summary>
     private Task WakeSpaceAsync(ProjectionDefinition definition, CancellationToken cancellation) => definition.Spaces is null

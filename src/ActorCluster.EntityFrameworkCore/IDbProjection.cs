@@ -23,8 +23,8 @@ public interface IDbProjection<in TContext>
 
 /// <summary>
 /// Keeps tables up to date with declared events. Implement it once for each class of event, or for a base class. The events may be of
-/// several topics, and are then in order only within each. The topics' other declared classes are passed over. Each transaction gets a new
-/// scope and instance, and no two run at once.
+/// several topics, and are then in order only within each, unless you set <see cref="DbProjectionOptions.MergeTopics"/>. The topics' other
+/// declared classes are passed over. Each transaction gets a new scope and instance, and no two run at once.
 /// </summary>
 /// <typeparam name="TContext">The application's context.</typeparam>
 /// <typeparam name="TEvent">The class of event.</typeparam>

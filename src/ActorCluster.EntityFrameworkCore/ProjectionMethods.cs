@@ -37,6 +37,9 @@ internal sealed class ProjectionMethods<TContext>
     /// <summary>One for each topic, in the order of their names. Without a topic, one that names the mistake.</summary>
     public List<EventReader> Readers { get; }
 
+    /// <summary>Only reads an event's data.</summary>
+    public void Read(string topic, Event stored) => Readers.Single(each => each.Topic!.Name == topic).Read(stored);
+
     public ProjectionCalls Bind(object projection, TContext db, string topic)
     {
         var reader = Readers.Single(each => each.Topic!.Name == topic);

@@ -1,11 +1,13 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Replay;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
@@ -67,6 +69,11 @@ public static class WorkflowServices
         {
             services.AddHealthChecks().AddCheck<OwnWorker>(HealthCheck, HealthStatus.Degraded);
             services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.WrapByDefault);
+            CheckedPart.Add(services, host =>
+            {
+                var check = new WorkflowCheck(services, host, worker.Name);
+                return [new(CheckStage.Workflows, "workflows", WorkerSpaces.In(services)?.Pattern, check.RunAsync)];
+            });
         }
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)

@@ -47,6 +47,22 @@ public sealed class PostgresTests : DatabaseTest
     }
 
     [FactNeeding("postgres")]
+    public async Task A_deferred_constraint_parks_only_the_stream_that_violates_it()
+    {
+        Connection = _server.NewDatabase();
+        var members = await Members.CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Members.Old>();
+        await app.ExecuteAsync(
+            """DROP INDEX "IX_Members_Email"; ALTER TABLE "Members" ADD UNIQUE ("Email") DEFERRABLE INITIALLY DEFERRED""");
+        await members.AppendAsync("a", new Members.Joined("ann"));
+        await app.WaitAsync();
+        await members.AppendAsync("twin", new Members.Joined("ann"));
+        await members.AppendAsync("b", new Members.Joined("bob"));
+        Assert.Equal(["a ann 0", "b bob 0"], await app.RowsAsync(AcceptedRows.Parked));
+    }
+
+    [FactNeeding("postgres")]
     public async Task A_row_that_commits_after_rows_with_higher_IDs_is_sent_once()
     {
         Connection = _server.NewDatabase();

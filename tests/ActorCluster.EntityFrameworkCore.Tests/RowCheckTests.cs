@@ -62,18 +62,24 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Theory, Long]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_plain_wait_ends_during_a_check_only_if_a_sample_of_the_rows_was_right(bool isChanged)
+    [InlineData("nothing", false)]
+    [InlineData("nothing", true)]
+    [InlineData("values", false)]
+    [InlineData("values", true)]
+    [InlineData("missing rows", false)]
+    public async Task A_plain_wait_ends_during_a_check_only_if_a_sample_of_the_streams_was_right(string change, bool usesSaveChanges)
     {
+        const int Streams = 2600;
+        var isChanged = change != "nothing";
         var members = await CreateAsync(this, Cluster, Topic);
         using var scope = members.Enter();
-        await members.JoinAsync(2100, new Paid(isChanged ? 1 : 0));
-        await (await members.StartAsync<Old>()).WaitAsync();
+        await members.JoinAsync(Streams, new Paid(change == "values" ? 1 : 0));
+        await (await (change == "missing rows" ? members.StartAsync<Old, SparseDb>() : members.StartAsync<Old>())).WaitAsync();
         await StopAllAsync();
 
         var gate = new LastStepWaits();
-        var app = await members.StartAsync<New>(options => options.AddInterceptors(gate));
+        IInterceptor[] interceptors = usesSaveChanges ? [gate, new IdleHook()] : [gate];
+        var app = await members.StartAsync<New>(options => options.AddInterceptors(interceptors));
         var tables = app.Instance.Get<DbProjections<Db<New>>>();
         var strict = tables.WaitAsync<New>(AcceptedRows.None);
         var plain = tables.WaitAsync<New>();
@@ -84,7 +90,7 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
 
         gate.Released.SetResult();
         await Task.WhenAll(plain, strict);
-        Assert.All(await app.ReadAsync(), row => Assert.Equal(isChanged ? 2 : 0, row.Balance));
+        Assert.Equal(Streams, (await app.ReadAsync()).Count(row => row.Balance == (change == "values" ? 2 : 0)));
     }
 
     [Fact]
@@ -268,6 +274,15 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
             modelBuilder.AddActorClusterTables().AggregateTable<Old>().Property(row => row.Balance).HasDefaultValue(5);
     }
 
+    /// <summary>It has no row for every tenth stream.</summary>
+    private sealed class SparseDb(DbContextOptions<SparseDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Old>().ToTable("Members").DeleteRowWhen(row => row.Id.EndsWith('7'));
+    }
+
+    private sealed class IdleHook : SaveChangesInterceptor;
+
     private sealed class AddsOne : SaveChangesInterceptor
     {
         public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
@@ -303,22 +318,22 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         }
     }
 
-    /// <summary>Holds the check when it has compared all rows, and has begun to look for missing ones.</summary>
+    /// <summary>Holds the check before it stores its last phase.</summary>
     private sealed class LastStepWaits : DbCommandInterceptor
     {
-        private int _lookups;
+        private const long LastPhase = 24;
 
         public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public override async ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
-            DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result,
-            CancellationToken cancellationToken = default)
+        public override async ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+            DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default)
         {
-            if (command.CommandText.Contains("SourceVersion") && Interlocked.Increment(ref _lookups) == 2)
+            var values = command.Parameters.Cast<DbParameter>().Select(each => each.Value).ToList();
+            if (values is [0L, long and >= LastPhase, _, string name] && name.EndsWith("#check"))
             {
-                Reached.SetResult();
+                Reached.TrySetResult();
                 await Released.Task.WaitAsync(cancellationToken);
             }
 

@@ -10,7 +10,7 @@ namespace ActorCluster.Tests.EntityFrameworkCore;
 
 /// <summary>
 /// Mixes writes with deployments, rollbacks, bad streams, erasures, restores, emptied tables and kills. The seed chooses the steps; their
-/// timing against the table's work is the machine's.
+/// timing against the table's work is the computer's. <see cref="SimulatedTable"/> does the same to the pure rules, with no timing at all.
 /// </summary>
 public sealed class SeededTableTests(SharedNode node) : DatabaseTest(node)
 {
@@ -50,6 +50,18 @@ public sealed class SeededTableTests(SharedNode node) : DatabaseTest(node)
         await Eventually.HoldsAsync($"seed {seed} ends without parked streams", VerifyAsync);
         await Eventually.HoldsAsync($"seed {seed} ends healthy", _app.IsHealthyAsync);
     }
+
+    [Fact]
+    public void No_wait_of_the_pure_machine_returns_with_wrong_rows_and_its_table_comes_to_rest() =>
+        Assert.All(Enumerable.Range(1, Tier.Pick(4, 100)), seed => Assert.Null(new SimulatedTable(seed, PlantedBug.None).Run()));
+
+    [Theory]
+    [InlineData(PlantedBug.SampleOnlyRows, "wrong rows")]
+    [InlineData(PlantedBug.AcceptLowerVersion, "wrong rows")]
+    [InlineData(PlantedBug.TrustEmptiedTable, "wrong rows")]
+    [InlineData(PlantedBug.YieldToFailingVersion, "to rest")]
+    public void The_simulation_finds_a_planted_bug(PlantedBug bug, string violation) => Assert.Contains(
+        violation, Enumerable.Range(1, 100).Select(seed => new SimulatedTable(seed, bug).Run()).FirstOrDefault(found => found is not null));
 
     private (string Name, Func<Task> Run) NextStep()
     {

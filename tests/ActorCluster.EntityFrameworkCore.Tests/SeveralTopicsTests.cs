@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
@@ -111,6 +112,68 @@ public sealed class SeveralTopicsTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal((2, 9), await BalanceAsync(await StartAsync<Balance>(version: 0, rebuildsAfterRestore: true)));
     }
 
+    [Fact]
+    public async Task Merged_topics_give_the_same_rows_live_after_a_backlog_and_in_a_rebuild()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        using var scope = SpaceScope.Enter(Space);
+        var app = await StartMergedAsync();
+        await PublishInTurnAsync(new Priced(10), new Sold(1), new Priced(20), new Sold(1));
+        Assert.Equal(30, (await BalanceAsync(app)).Total);
+
+        await StopAllAsync();
+        await PublishInTurnAsync(new Sold(1), new Priced(100), new Sold(2), new Priced(1));
+        app = await StartMergedAsync();
+        Assert.Equal((1, 250), await BalanceAsync(app));
+
+        await app.Projections.RebuildAsync<Turnover>();
+        Assert.Equal((1, 250), await BalanceAsync(app));
+        await app.Projections.StartRebuildAsync("balance");
+        Assert.Equal((1, 250), await BalanceAsync(app));
+    }
+
+    [Fact]
+    public async Task Merged_topics_keep_their_own_order_and_go_by_the_times_of_imported_events()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        using var scope = SpaceScope.Enter(Space);
+        await ImportAsync("sold", ("Sold", 1, 4), ("Sold", 1, 6));
+        await ImportAsync("prices", ("Priced", 10, 3), ("Priced", 20, 1), ("Priced", 300, 5));
+        Assert.Equal(320, (await BalanceAsync(await StartMergedAsync())).Total);
+
+        Task ImportAsync(string topic, params (string Type, int Total, int Day)[] events)
+        {
+            var lines = events.Select(each =>
+                $$"""{"key":"tea","type":"{{each.Type}}","data":{"total":{{each.Total}}},"at":"2020-01-0{{each.Day}}T00:00:00Z"}""");
+            return Cluster.Topics.ImportAsync(topic, new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
+        }
+    }
+
+    [Fact]
+    public async Task An_idle_topic_delays_no_merged_topic_and_a_failing_event_stops_all()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        using var scope = SpaceScope.Enter(Space);
+        var app = await StartMergedAsync();
+        await PublishInTurnAsync(new Priced(10));
+        Assert.Equal((10, 0), await BalanceAsync(app));
+
+        await PublishInTurnAsync(new Sold(-1), new Priced(20));
+        await Log.WaitForAsync($"'balance:prices@{Space}' of ShopDb has failed and will retry: offset 1 of topic 'sold'");
+        Assert.Equal(1, await app.Projections.GetPositionAsync("balance:prices"));
+    }
+
+    [Fact]
+    public async Task Merged_topics_count_each_event_once_while_two_instances_run()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        using var scope = SpaceScope.Enter(Space);
+        var app = await StartAsync<Balance>(version: 0, merges: true);
+        await StartAsync<Balance>(version: 0, merges: true);
+        await Task.WhenAll(Enumerable.Range(1, 200).Select(total => PublishAsync(sold: total, refunded: 1)));
+        Assert.Equal((400, 19_900), await BalanceAsync(app));
+    }
+
     private static async Task<(int Events, long Total)> BalanceAsync(Instance app)
     {
         await app.Projections.WaitAsync("balance");
@@ -132,14 +195,31 @@ public sealed class SeveralTopicsTests(SharedNode node) : DatabaseTest(node)
     private Task PublishAsync(int sold, int refunded) =>
         Cluster.CommitAsync(new AtomicCommit().Publish("ann", new Sold(sold)).Publish("ann", new Refunded(refunded)));
 
-    private Task<Instance> StartAsync<TProjection>(int version, bool rebuildsAfterRestore = false)
+    private Task<Instance> StartAsync<TProjection>(int version, bool rebuildsAfterRestore = false, bool merges = false)
         where TProjection : class => StartAsync(services => services.AddSingleton(_calls)
         .AddDbProjection<ShopDb, TProjection>("balance", options =>
         {
             options.Spaces = Space;
             options.Version = version;
+            options.MergeTopics = merges;
             options.RebuildAfterRestore = rebuildsAfterRestore;
         }));
+
+    private Task<Instance> StartMergedAsync() => StartAsync<Turnover>(version: 0, merges: true);
+
+    /// <summary>Events of one millisecond have no order, so each waits for the next one.</summary>
+    private async Task PublishInTurnAsync(params object[] events)
+    {
+        foreach (var each in events)
+        {
+            await Cluster.Topics.PublishAsync("tea", each);
+            var later = DateTimeOffset.UtcNow.AddMilliseconds(2);
+            await Eventually.HoldsAsync("a millisecond has passed", () => DateTimeOffset.UtcNow > later);
+        }
+    }
+
+    [Topic("prices")]
+    private sealed record Priced(int Total);
 
     [Topic("sold")]
     private sealed record Sold(int Total);
@@ -168,6 +248,25 @@ public sealed class SeveralTopicsTests(SharedNode node) : DatabaseTest(node)
             sales.Orders++;
             sales.Total += total;
         }
+    }
+
+    /// <summary>Keeps the price in <see cref="Sales.Orders"/>, and adds up the sales at the price of their time.</summary>
+    private sealed class Turnover : IDbProjection<ShopDb, Priced>, IDbProjection<ShopDb, Sold>
+    {
+        public async Task ApplyAsync(ShopDb db, TopicEvent<Priced> priced, CancellationToken stop) =>
+            (await RowAsync(db, stop)).Orders = priced.Data.Total;
+
+        public async Task ApplyAsync(ShopDb db, TopicEvent<Sold> sold, CancellationToken stop)
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(sold.Data.Total);
+            var sales = await RowAsync(db, stop);
+            sales.Total += sold.Data.Total * sales.Orders;
+        }
+
+        public Task ResetAsync(ShopDb db, CancellationToken stop) => db.Sales.ExecuteDeleteAsync(stop);
+
+        private static async Task<Sales> RowAsync(ShopDb db, CancellationToken stop) =>
+            await db.Sales.SingleOrDefaultAsync(stop) ?? db.Sales.Add(new() { Id = "all" }).Entity;
     }
 
     private sealed class Balance(Calls calls) : Revenue(calls), IDbProjection<ShopDb, Refunded>

@@ -42,6 +42,10 @@ internal abstract record HandlerMethod
     /// <exception cref="UnprocessableEventException">The data cannot be read.</exception>
     public abstract Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit);
 
+    /// <summary>Only reads the event's data.</summary>
+    /// <inheritdoc cref="Bind" path="/exception"/>
+    public abstract void Verify(Event stored);
+
     private sealed record Typed<T> : HandlerMethod
     {
         public override Type DataType => typeof(T);
@@ -58,7 +62,9 @@ internal abstract record HandlerMethod
             return (handler, cancellation) => ((ITopicHandler<T>)handler).HandleAsync(typed, cancellation);
         }
 
-        private T Read(ReceivedEvent received)
+        public override void Verify(Event stored) => Read(stored);
+
+        private T Read(Event received)
         {
             if (typeof(T) == typeof(Tombstone))
             {

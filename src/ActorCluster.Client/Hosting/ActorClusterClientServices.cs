@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
@@ -75,9 +76,10 @@ public static class ActorClusterClientServices
     /// <summary>The parts come from the registered root, so a test that replaces the root replaces them too.</summary>
     internal static void AddClusterApi(this IServiceCollection services, Func<IServiceProvider, IActorCluster> create)
     {
+        services.TryAddSingleton<CheckedCluster>();
         services.AddSingleton(provider =>
         {
-            var cluster = create(provider);
+            var cluster = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
             if ((cluster as ActorClusterClient)?.Calls.State is { } state)
             {
                 state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Legacy.Consumers;
@@ -103,6 +104,12 @@ public static class ActorClusterConsumerServices
             });
         }
 
+        CheckedPart.Add(services, host =>
+        {
+            definition.EnsureServices(host);
+            var subject = $"{group} of {topic}";
+            return [new(CheckStage.Handlers, subject, spaces, run => EventCheck.RunAsync(run, subject, definition))];
+        });
         return services.AddSingleton(definition);
     }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using Microsoft.Extensions.DependencyInjection;
@@ -49,6 +50,8 @@ public static class ActorClusterEventServices
         if (type is { Topic: { } topic, Mistakes.Count: 0 })
         {
             services.AddSingleton(new RegisteredAggregate(topic, typeof(T), type.DescribePassedOver));
+            var part = new CheckedPart(CheckStage.Aggregates, topic, Spaces: null, run => new StreamCheck<T>(run, topic).RunAsync(null));
+            CheckedPart.Add(services, _ => [part]);
         }
 
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());

@@ -18,6 +18,8 @@ internal sealed class ClientConfiguration
 
     private readonly Dictionary<string, string?> _values = new(StringComparer.OrdinalIgnoreCase);
 
+    public bool HasEndpoints => _values.ContainsKey("Endpoints");
+
     public static ClientConfiguration OfHost(IConfiguration? host) =>
         new ClientConfiguration().Add(host?.GetConnectionString(ConnectionName)).Add(host?.GetSection(Section));
 

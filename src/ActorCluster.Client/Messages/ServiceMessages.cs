@@ -83,6 +83,13 @@ internal sealed record PartReport(string Kind, string Name, string? Cause = null
 /// <param name="Report">The report.</param>
 internal sealed record CarriedTable(string Topic, string Id, TableReport Report);
 
+/// <summary>An instance's offer to keep a table whose builds are ordered.</summary>
+/// <param name="Table">The table's identity in its database.</param>
+/// <param name="Version">The declared version of the code.</param>
+/// <param name="Tag">Names the build in the table's row.</param>
+/// <param name="CanWrite">Whether the instance has the table's columns, and has not kept failing as its owner.</param>
+internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanWrite);
+
 /// <summary>What one instance of a service says of itself.</summary>
 /// <param name="Stage">running, stopping or stopped.</param>
 /// <param name="Build">The application's version.</param>
@@ -92,12 +99,14 @@ internal sealed record CarriedTable(string Topic, string Id, TableReport Report)
 /// <param name="SilenceTimeoutMs">It loses its work when it has been silent for this time; 0 for never.</param>
 /// <param name="Space">The space of its client; null for its user's default space.</param>
 /// <param name="Tables">The tables of that space. A node takes only those of the default space this way.</param>
+/// <param name="Versions">Its offers for the tables that it runs or waits for, in any space.</param>
 internal sealed record InstanceReport(
     string Stage, string Build, string Release, string Defaults, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
-    CarriedTable[]? Tables = null)
+    CarriedTable[]? Tables = null, TableVersion[]? Versions = null)
 {
     public const int MaxParts = 200;
     public const int MaxTables = 20;
+    public const int MaxVersions = 1000;
     public const int MaxNameLength = 256;
     public const int MaxProblemLength = 500;
     public const long MinSilenceTimeoutMs = 10_000;
@@ -108,7 +117,8 @@ internal sealed record InstanceReport(
 
 /// <param name="Tables">The IDs of the tables whose reports the node has taken.</param>
 /// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
-internal sealed record InstanceAccepted(string[] Tables, string[] Expired);
+/// <param name="Versions">The offers of the service's other running instances that have the same user.</param>
+internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null);
 
 /// <summary>An instance as a node knows it.</summary>
 /// <param name="Id">Its machine's name, and a random suffix for each start.</param>

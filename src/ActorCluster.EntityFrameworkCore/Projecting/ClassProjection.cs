@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
@@ -37,6 +38,11 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     /// <summary>Null unless the class reacts to erasures.</summary>
     public EraseCall? Erase { get; init; }
 
+    public bool MergesTopics { get; init; }
+
+    /// <summary>Throws if the class cannot take an event's data; null if it takes raw events.</summary>
+    public Action<Event>? Read { get; init; }
+
     public override bool RepairsItself => RebuildsAfterRestore;
 
     /// <summary>A rebuild in one transaction shows no progress.</summary>
@@ -58,14 +64,14 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
     {
         var whole = await (Shared?.GetOrAddAsync(Database, cancellation) ?? base.ReadProgressAsync(cancellation));
-        if (Shared is null ? SharedRow.IsMark(whole.Position) : whole.Position != Shared.Mark)
+        if (IsOfOtherTopics(whole))
         {
             await ChangeTopicsAsync(whole, cancellation);
             return null;
         }
 
         var stored = await ReadProgressAsync(cancellation);
-        if (IsOfOtherBuild(stored) || (RebuildsAfterRestore && await Source.IsRestoredAsync(stored, cancellation)))
+        if (await NeedsRebuildAsync(stored, cancellation))
         {
             await RebuildItselfAsync(whole, cancellation);
             return null;
@@ -82,8 +88,22 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         }
 
         await Source.RequireAsync(progress, cancellation);
-        ProjectionRun run = new Run(this, progress);
+        ProjectionRun run = MergesTopics ? new MergedRun(this, progress) : new Run(this, progress);
         return Erasures is { } erasures ? new ErasingRun(this, erasures, run) : run;
+    }
+
+    public override async Task CheckDeploymentAsync(CheckRun run, string subject)
+    {
+        try
+        {
+            var start = await Database.ReadIfMigratedAsync(FindStartAsync, run.Cancellation) ?? ProjectionProgress.Start;
+            await Source.RequireAsync(start, run.Cancellation);
+            await EventCheck.RunAsync(run, subject, Topic, start.Position, each => Read?.Invoke(each), isFiltered: false);
+        }
+        catch (ActorClusterException stop) when (stop.Code is ErrorCodes.Conflict or ErrorCodes.Compacted)
+        {
+            run.Add(subject, CheckOutcome.Break, $"the projection would stop: {stop.Message}");
+        }
     }
 
     public override async Task RequireEventsAsync(long from, CancellationToken cancellation)
@@ -100,6 +120,38 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
     public override Task StartRebuildAsync(long from, CancellationToken cancellation) =>
         ResetAsync(from, Reset.Rows, seen: null, cancellation);
+
+    /// <summary>Applies a batch in one transaction, if the rows of all these parts are as they were.</summary>
+    public Task<bool> ApplyAsync(
+        List<(ClassProjection Part, ProjectionProgress Progress)> before, List<(ClassProjection Part, Event Event)> batch,
+        CancellationToken cancellation) => Database.UseAsync((db, services) =>
+    {
+        var calls = before.ToDictionary(each => each.Part, each => each.Part.Bind(db, services));
+        var (part, last) = batch[^1];
+        var written = part.Taken(db, before.Find(each => each.Part == part).Progress.Owner).Where(row => row.Position == last.Offset);
+        var subject = part.Describe([.. batch.Where(each => each.Part == part).Select(each => each.Event)]);
+        return InTransactionAsync(db, subject, FenceAsync, ApplyAllAsync, written, cancellation);
+
+        async Task<bool> FenceAsync()
+        {
+            var isMoved = Shared is null || await Shared.LockAsync(db, cancellation);
+            foreach (var (each, progress) in before)
+            {
+                var after = batch.FindLast(applied => applied.Part == each).Event is { } newest ? progress.After(newest) : progress;
+                isMoved = isMoved && await each.MoveAsync(db, progress, after, cancellation);
+            }
+
+            return isMoved;
+        }
+
+        async Task ApplyAllAsync()
+        {
+            foreach (var (each, received) in batch)
+            {
+                await each.ApplyOneAsync(db, calls[each], received, cancellation);
+            }
+        }
+    });
 
     private static int VersionOf(Guid owner) => OwnerTag.Of(owner) is var tag && tag >> 32 == VersionTag >> 32 ? (int)tag : 0;
 
@@ -129,24 +181,45 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         }
     }
 
+    private ProjectionCalls Bind(DbContext db, IServiceProvider services) => bind(db, services);
+
     private Guid NewOwner() => OwnerTag.NewOwner(VersionTag + Version);
 
-    /// <summary>Without the version's rule, an old and a new build would rebuild in turn for as long as both run.</summary>
-    private Task ChangeTopicsAsync(ProjectionProgress whole, CancellationToken cancellation)
+    private bool IsOfOtherTopics(ProjectionProgress whole) =>
+        Shared is null ? SharedRow.IsMark(whole.Position) : whole.Position != Shared.Mark;
+
+    private async Task<bool> NeedsRebuildAsync(ProjectionProgress stored, CancellationToken cancellation) =>
+        IsOfOtherBuild(stored) || (RebuildsAfterRestore && await Source.IsRestoredAsync(stored, cancellation));
+
+    /// <summary>The progress from which a takeover would go on.</summary>
+    private async Task<ProjectionProgress> FindStartAsync(CancellationToken cancellation)
     {
-        if (whole.Position == 0)
+        var whole = await (Shared?.ReadAsync(Database, cancellation) ?? base.ReadProgressAsync(cancellation));
+        if (IsOfOtherTopics(whole))
         {
-            return ResetAsync(from: 1, Reset.Positions, whole, cancellation);
+            RequireVersionForTopics(whole);
+            return ProjectionProgress.Start;
         }
 
-        if (Version <= VersionOf(whole.Owner))
+        var stored = await ReadProgressAsync(cancellation);
+        return await NeedsRebuildAsync(stored, cancellation) ? ProjectionProgress.Start : stored;
+    }
+
+    /// <summary>Without this rule, an old and a new build would rebuild in turn for as long as both run.</summary>
+    private void RequireVersionForTopics(ProjectionProgress whole)
+    {
+        if (whole.Position > 0 && Version <= VersionOf(whole.Owner))
         {
             var name = Shared?.Name ?? Name;
             throw new ActorClusterException(
                 ErrorCodes.Conflict, $"the rows of '{name}' were built from other topics: raise its Version, or rebuild it");
         }
+    }
 
-        return RebuildItselfAsync(whole, cancellation);
+    private Task ChangeTopicsAsync(ProjectionProgress whole, CancellationToken cancellation)
+    {
+        RequireVersionForTopics(whole);
+        return whole.Position == 0 ? ResetAsync(from: 1, Reset.Positions, whole, cancellation) : RebuildItselfAsync(whole, cancellation);
     }
 
     private async Task RebuildItselfAsync(ProjectionProgress whole, CancellationToken cancellation)
@@ -171,26 +244,6 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
     private async Task<long> FirstOffsetAsync(CancellationToken cancellation) =>
         await Source.FirstOffsetAsync(await Source.ReadEndAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
-
-    private Task<bool> ApplyAsync(ProjectionProgress before, IReadOnlyList<Event> events, CancellationToken cancellation) =>
-        Database.UseAsync((db, services) =>
-        {
-            var calls = bind(db, services);
-            var after = before.After(events[^1]);
-            var written = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == after.Owner && row.Position == after.Position);
-            return InTransactionAsync(db, Describe(events), FenceAsync, ApplyAllAsync, written, cancellation);
-
-            async Task<bool> FenceAsync() =>
-                (Shared is null || await Shared.LockAsync(db, cancellation)) && await MoveAsync(db, before, after, cancellation);
-
-            async Task ApplyAllAsync()
-            {
-                foreach (var each in events)
-                {
-                    await ApplyOneAsync(db, calls, each, cancellation);
-                }
-            }
-        });
 
     /// <summary>Fences the running instances and moves the positions of all topics back, in one transaction.</summary>
     /// <param name="from">The first offset to apply again.</param>
@@ -235,10 +288,9 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
                 }
 
                 await (reset == Reset.Positions ? Task.CompletedTask : ClearAsync(db, services, cancellation)).ConfigureAwait(false);
-                foreach (var (part, position) in reset == Reset.Replay ? starts : [])
+                foreach (var together in reset == Reset.Replay ? starts.Chunk(MergesTopics ? starts.Count : 1) : [])
                 {
-                    var start = ProjectionProgress.Start with { Owner = owner, Position = position };
-                    await part.ReplayAsync(db, services, start, cancellation).ConfigureAwait(false);
+                    await ReplayAsync(db, services, owner, together, cancellation).ConfigureAwait(false);
                 }
             }
         }).ConfigureAwait(false);
@@ -260,16 +312,17 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         db.ChangeTracker.Clear();
     }
 
-    /// <summary>Applies the topic's events after a position, and moves the row that the transaction has taken behind them.</summary>
-    private async Task ReplayAsync(DbContext db, IServiceProvider services, ProjectionProgress start, CancellationToken cancellation)
+    /// <summary>Applies the topics' events after their positions, and moves the rows that the transaction has taken behind them.</summary>
+    private async Task ReplayAsync(
+        DbContext db, IServiceProvider services, Guid owner, (ClassProjection Part, long Position)[] starts, CancellationToken cancellation)
     {
-        var calls = bind(db, services);
+        var calls = starts.ToDictionary(start => start.Part, start => start.Part.Bind(db, services));
         var count = 0L;
-        Event? last = null;
-        await foreach (var each in Cluster.Topics.ReadAsync(Topic, TopicStart.Offset(start.Position + 1), cancellationToken: cancellation))
+        Dictionary<ClassProjection, Event> lasts = [];
+        await foreach (var (part, each) in TopicMerge.ReadAsync(starts, cancellation))
         {
-            await ApplyOneAsync(db, calls, each, cancellation);
-            last = each;
+            await part.ApplyOneAsync(db, calls[part], each, cancellation);
+            lasts[part] = each;
             if (++count == LongReplayEvents)
             {
                 Log.LogWarning(
@@ -278,11 +331,12 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             }
         }
 
-        if (last is not null)
+        foreach (var (part, position) in starts.Where(start => lasts.ContainsKey(start.Part)))
         {
-            var taken = Taken(db, start.Owner).Where(row => row.Position == start.Position);
+            var start = ProjectionProgress.Start with { Owner = owner, Position = position };
+            var taken = part.Taken(db, owner).Where(row => row.Position == position);
             await SingleAttempt.RequireIntactAsync("the rebuild", () => taken.AnyAsync(cancellation));
-            await MoveAsync(db, start, start.After(last), cancellation);
+            await part.MoveAsync(db, start, start.After(lasts[part]), cancellation);
         }
     }
 
@@ -305,7 +359,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     {
         public override async Task<bool> ApplyAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
         {
-            if (!await projection.ApplyAsync(Progress, events, cancellation))
+            if (!await projection.ApplyAsync([(projection, Progress)], [.. events.Select(each => (projection, each))], cancellation))
             {
                 return false;
             }

@@ -1,11 +1,10 @@
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
+
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>What the runner, the watch and the callers of one projection tell each other within an instance. Thread-safe.</summary>
 internal sealed class LocalProjection(TimeProvider time)
 {
-    /// <summary>The lock of a dead instance has expired by then.</summary>
-    private static readonly TimeSpan LockExpiry = TimeSpan.FromSeconds(12);
-
     private readonly Lock _gate = new();
     private TaskCompletionSource _nextCommit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -91,13 +90,12 @@ internal sealed class LocalProjection(TimeProvider time)
         }
     }
 
-    /// <summary>Whether another instance is known to run the projection, as the old build does during a rolling deployment.</summary>
-    public bool IsKeptElsewhere(ProjectionProgress progress)
+    public LockFacts LockFactsOf(ProjectionProgress progress)
     {
         lock (_gate)
         {
-            var hasOutlivedLock = Runner is { WaitsForLockSince: > 0 and var since } && Time.GetElapsedTime(since) > LockExpiry;
-            return !IsOwner && (_livingOwner == progress.Owner || hasOutlivedLock);
+            var waitedFor = Runner is { WaitsForLockSince: > 0 and var since } ? Time.GetElapsedTime(since) : TimeSpan.Zero;
+            return new(IsOwner, IsAuthorAlive: _livingOwner == progress.Owner, waitedFor);
         }
     }
 }

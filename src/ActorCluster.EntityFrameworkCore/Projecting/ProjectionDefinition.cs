@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.Extensions.Logging;
@@ -35,4 +36,9 @@ internal sealed record ProjectionSite(
 {
     /// <summary>Null unless the projection follows further topics.</summary>
     public SharedRow? Shared { get; init; }
+
+    public required NewDefaults Defaults { get; init; }
+
+    /// <summary>Null unless the host is a named service.</summary>
+    public InstanceReporter? Instance { get; init; }
 }

@@ -64,7 +64,7 @@ internal enum CheckFinding
     /// <summary>It has compared too few rows to tell.</summary>
     None = 0,
 
-    /// <summary>A sample of the rows was right, so the deployment has probably not changed them.</summary>
+    /// <summary>A sample of the rows and streams was right, so the deployment has probably not changed them.</summary>
     RightSample = 1,
 
     WrongRow = 2,
@@ -79,7 +79,7 @@ internal sealed record RowCheck(CheckPhase Phase, long Cursor, bool IsUrgent)
     private const double ShareOfRows = 0.8;
 
     /// <summary>Changes with each step, so that a caller in another instance can tell a slow check from a stuck one.</summary>
-    public Guid Step { get; init; } = Guid.NewGuid();
+    public Guid Step { get; init; }
 
     public CheckFinding Finding { get; init; }
 

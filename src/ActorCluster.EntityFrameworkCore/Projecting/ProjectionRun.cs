@@ -13,6 +13,9 @@ internal abstract class ProjectionRun(ProjectionProgress progress)
     /// <summary>How long <see cref="StepAsync"/> has nothing to do.</summary>
     public virtual TimeSpan UntilNextStep => TimeSpan.MaxValue;
 
+    /// <summary>Whether a rebuild or another instance has taken the projection's row.</summary>
+    public virtual bool IsFenced(ProjectionProgress stored) => stored.Owner != Progress.Owner || stored.Position != Progress.Position;
+
     /// <returns>False if the run must end, because a new takeover is needed or has happened.</returns>
     public abstract Task<bool> ApplyAsync(IReadOnlyList<Event> events, CancellationToken cancellation);
 

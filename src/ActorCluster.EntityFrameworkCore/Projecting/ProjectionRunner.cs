@@ -30,6 +30,7 @@ internal sealed class ProjectionRunner(
     /// <summary>A free lock is granted much sooner.</summary>
     private static readonly TimeSpan StandbyAfter = TimeSpan.FromSeconds(5);
 
+    private readonly VersionTurns? _turns = table.CodeVersion is { } version ? new(table, version) : null;
     private volatile string _state = "has not started";
     private long _batches;
     private int _limit;
@@ -64,6 +65,7 @@ internal sealed class ProjectionRunner(
     {
         table.Local.Runner = this;
         await base.RunAsync(stop);
+        _turns?.Dispose();
         if (table.Local.Runner == this)
         {
             table.Local.Runner = null;
@@ -73,23 +75,57 @@ internal sealed class ProjectionRunner(
     protected override async Task WorkAsync(CancellationToken stop)
     {
         _state = "waits for the projection's row in the database";
+        _turns?.BeginAttempt();
         var identity = await table.GetOrAddAsync(stop);
-        _state = "waits for the projection's lock, which another instance may hold";
         WaitsForLockSince = PollingTime.GetTimestamp();
         try
         {
-            var lockName = LockHolder.NameOfLock(identity);
-            await using var held = await cluster.Locks.AcquireAsync(lockName, cancellationToken: stop);
-            IsOwner = true;
-            await EndEarlierTransactionsAsync(lockName, stop);
-            TransactionMarks.HeldLock.Value = lockName;
-            await OwnAsync(held.Lost, stop);
+            await (_turns is null ? HoldLockAsync(identity, stop) : TakeTurnAsync(_turns, identity, stop));
         }
         finally
         {
             WaitsForLockSince = 0;
             IsOwner = false;
         }
+    }
+
+    private async Task TakeTurnAsync(VersionTurns turns, Guid identity, CancellationToken stop)
+    {
+        _state = "leaves the table to another version";
+        await turns.WaitForTurnAsync(identity, stop);
+        using var turn = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var watching = turns.CancelAfterTurnAsync(turn);
+        try
+        {
+            await HoldLockAsync(identity, turn.Token);
+        }
+        catch (Exception cause) when (turn.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            // Providers report a canceled command with exceptions of their own.
+            Log.LogInformation("The {Worker} leaves the table to another version", Name);
+            Log.LogDebug(cause, "The turn of the {Worker} has ended", Name);
+        }
+        catch (Exception cause) when (IsOwner && WorkProblem.CauseOf(cause, ProblemCause.Work) != ProblemCause.Cluster)
+        {
+            turns.NoteFailure();
+            throw;
+        }
+        finally
+        {
+            await turn.CancelAsync();
+            await watching;
+        }
+    }
+
+    private async Task HoldLockAsync(Guid identity, CancellationToken stop)
+    {
+        _state = "waits for the projection's lock, which another instance may hold";
+        var lockName = LockHolder.NameOfLock(identity);
+        await using var held = await cluster.Locks.AcquireAsync(lockName, cancellationToken: stop);
+        IsOwner = true;
+        await EndEarlierTransactionsAsync(lockName, stop);
+        TransactionMarks.HeldLock.Value = lockName;
+        await OwnAsync(held.Lost, stop);
     }
 
     /// <summary>An earlier owner would cancel its transaction itself, unless it is frozen or cut off from the database.</summary>
@@ -157,7 +193,7 @@ internal sealed class ProjectionRunner(
     {
         _state = "compares its position with the cluster";
         var stored = await table.ReadProgressAsync(cancellation);
-        if (stored.Owner != run.Progress.Owner || stored.Position != run.Progress.Position || stored.IsEmptied)
+        if (run.IsFenced(stored) || stored.IsEmptied)
         {
             return false;
         }
@@ -209,6 +245,12 @@ internal sealed class ProjectionRunner(
         if (_ready is not null && !wake.IsCompleted)
         {
             Succeeded();
+        }
+
+        // A version whose check or batch always fails can still succeed at other work in between.
+        if (run.Progress.Check is null)
+        {
+            _turns?.NoteSuccess();
         }
 
         return true;

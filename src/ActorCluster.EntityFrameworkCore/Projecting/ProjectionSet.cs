@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
@@ -17,6 +18,11 @@ internal sealed class ProjectionSet(
     private readonly ILogger _log = loggers.CreateLogger(Worker.TelemetryName);
     private readonly ConcurrentDictionary<string, LocalProjection> _locals = [];
 
+    public required NewDefaults Defaults { get; init; }
+
+    /// <summary>Null unless the host is a named service.</summary>
+    public InstanceReporter? Instance { get; init; }
+
     public IReadOnlyList<ProjectionDefinition> All => all;
 
     /// <summary>Those of the projections that run in this instance or wait for their lock.</summary>
@@ -32,6 +38,8 @@ internal sealed class ProjectionSet(
         var local = _locals.GetOrAdd(name, _ => new(SkippingTime.ForPollingIn(time)));
         return definition.Open(new(name, definition.Topic, cluster, database, all, local, _log)
         {
+            Defaults = Defaults,
+            Instance = Instance,
             Shared = whole == definition.Name ? null : new(whole + suffix, PartsOf(whole), part => Open(part, space)),
         });
     }
@@ -41,11 +49,18 @@ internal sealed class ProjectionSet(
 
     public List<string> NamesOf(Type type) => [.. all.Where(each => each.Class == type).Select(each => each.WholeName).Distinct()];
 
-    public Worker[] WorkersOf(ProjectionDefinition definition, InstanceReporter? instance)
+    public Worker[] WorkersOf(ProjectionDefinition definition)
     {
         var runner = new ProjectionRunner(database, Open(definition, space: null), definition.ShownName, cluster, time, loggers);
         var watch = new ProjectionWatch(runner, time, loggers);
-        return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers) { Instance = instance }];
+        return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers) { Instance = Instance }];
+    }
+
+    public CheckedPart CheckOf(ProjectionDefinition definition)
+    {
+        database.Validate();
+        var subject = definition.ShownName;
+        return new(CheckStage.Tables, subject, definition.Spaces, run => Open(definition, run.Space).CheckDeploymentAsync(run, subject));
     }
 
     public SpaceJobDefinition JobOf(ProjectionDefinition definition)

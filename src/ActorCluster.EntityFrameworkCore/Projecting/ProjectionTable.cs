@@ -1,4 +1,8 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Messages;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
@@ -24,6 +28,13 @@ internal abstract class ProjectionTable(ProjectionSite site)
     public IActorCluster Cluster => site.Cluster;
 
     public SharedRow? Shared => site.Shared;
+
+    public NewDefaults Defaults => site.Defaults;
+
+    public InstanceReporter? Instance => site.Instance;
+
+    /// <summary>Null unless the builds of this table are ordered by their declared versions.</summary>
+    public virtual TableVersion? CodeVersion => null;
 
     public ProjectionSource Source { get; } = new(site.Cluster, site.Topic);
 
@@ -63,6 +74,21 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     /// <summary>Whether other code has written the rows, so that a takeover by this instance would check or rebuild them.</summary>
     public abstract bool IsOfOtherBuild(ProjectionProgress progress);
+
+    public RowAuthor AuthorOf(ProjectionProgress progress) => CodeVersion switch
+    {
+        _ when !IsOfOtherBuild(progress) => RowAuthor.Accepted,
+        null => RowAuthor.Other,
+        var own => TableMachine.AuthorOf(OwnerTag.Of(progress.Owner), own, OtherVersionsOf(progress.Identity)),
+    };
+
+    public IEnumerable<TableVersion> OtherVersionsOf(Guid identity) => Instance!.OtherVersions.Where(each => each.Table == identity);
+
+    /// <summary>Fails if the database lacks a column of the rows.</summary>
+    public virtual Task RequireColumnsAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Tells what a takeover by this build would do. It only reads.</summary>
+    public abstract Task CheckDeploymentAsync(CheckRun run, string subject);
 
     /// <summary>Fences all earlier owners, and begins the repair that a deployment or a restore needs.</summary>
     /// <returns>Null if the projection's row has changed meanwhile. Call it again then.</returns>

@@ -1,5 +1,7 @@
+using System.Transactions;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -8,56 +10,28 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="IsWrittenAsync">Whether the row has the caller's write, while other rows are outdated.</param>
 internal sealed record OwnRow(string Key, Func<CancellationToken, Task<bool>> IsWrittenAsync);
 
-/// <summary>One call of <c>WaitAsync</c>. If the projection has caught up, it takes one query and one call.</summary>
-internal sealed class ProjectionWait(ProjectionTable table)
+/// <summary>
+/// One call of <c>WaitAsync</c>: it finds out the facts for <see cref="TableMachine.Wait"/>. If the projection has caught up, it takes one
+/// query and one call.
+/// </summary>
+internal sealed class ProjectionWait(ProjectionTable table, WaitState state, Func<CancellationToken, Task> wakeSpace)
 {
-    /// <summary>A test can skip a day between two polls, so the time alone does not show that a projection is stuck.</summary>
-    private const int MinIdlePolls = 15;
-
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(2, 100);
-    private static readonly TimeSpan SourceCheckInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>Longer than a runner's longest pause between two attempts.</summary>
-    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(10);
 
     private readonly LocalProjection _local = table.Local;
     private readonly LockHolder _holder = new(table.Cluster);
-    private ProjectionProgress _first = ProjectionProgress.Start;
-    private TopicEnd _end = new(0);
-    private bool _hasTarget;
-    private bool _isTailErased;
-    private long? _undecidedThrough;
-    private long _sourceCheckedAt = table.Local.Time.GetTimestamp();
+    private readonly long _startedAt = table.Local.Time.GetTimestamp();
+    private WaitState _state = state;
 
-    private enum Cause
-    {
-        Restore,
-        Takeover,
-        Emptied,
-        Check,
-        Erasure,
-        Events,
-    }
-
-    public bool AcceptsParked { get; init; }
-
-    public bool AcceptsOutdated { get; init; }
-
-    /// <summary>Whether it returns during a check that <see cref="RowCheck.IsPrecaution"/>.</summary>
-    public bool AcceptsSample { get; init; }
-
-    /// <summary>Whether this instance's host runs, so that it takes the projection over from a build that has ended.</summary>
-    public bool MayTakeOver { get; init; }
-
-    public required Func<CancellationToken, Task> WakeSpaceAsync { get; init; }
+    private TimeSpan Now => _local.Time.GetElapsedTime(_startedAt);
 
     public async Task RunAsync(OwnRow? own, CancellationToken cancellation)
     {
+        _state = _state with { IsForOneRow = own is not null };
         _local.AddWaiters(1);
         try
         {
-            var progress = await WaitForProgressAsync(own, cancellation).ConfigureAwait(false);
-            if (progress.Parked > 0 && !AcceptsParked)
+            if (await PollAsync(own, cancellation).ConfigureAwait(false) == WaitVerdict.RefuseParked)
             {
                 RefuseParked(await table.ReadParkedAsync(cancellation).ConfigureAwait(false), own);
             }
@@ -80,44 +54,44 @@ internal sealed class ProjectionWait(ProjectionTable table)
         }
     }
 
-    private async Task<ProjectionProgress> WaitForProgressAsync(OwnRow? own, CancellationToken cancellation)
+    private async Task<WaitVerdict> PollAsync(OwnRow? own, CancellationToken cancellation)
     {
         var commit = _local.NextCommit;
         var progress = await ReadAsync(cancellation).ConfigureAwait(false);
-        Obstacle? previous = null;
-        var idlePolls = 0;
-        var movedAt = _local.Time.GetTimestamp();
-        for (var attempt = 1; await FindObstacleAsync(progress, own, cancellation).ConfigureAwait(false) is { } obstacle; attempt++)
+        for (var attempt = 1; ; attempt++)
         {
-            if (obstacle.Cause != previous?.Cause)
+            var previous = _state.Obstacle;
+            var verdict = await DecideAsync(progress, own, cancellation).ConfigureAwait(false);
+            if (verdict == WaitVerdict.Stuck)
             {
-                await AskForRemovalAsync(obstacle.Cause, cancellation).ConfigureAwait(false);
+                throw Stuck(_state.Obstacle!);
             }
 
-            movedAt = obstacle == previous ? movedAt : _local.Time.GetTimestamp();
-            idlePolls = obstacle == previous ? idlePolls + 1 : 0;
-            previous = obstacle;
-            if (idlePolls >= MinIdlePolls)
+            if (verdict != WaitVerdict.Pause)
             {
-                RefuseIfStuck(obstacle, _local.Time.GetElapsedTime(movedAt));
+                return verdict;
             }
 
-            if (obstacle.Cause == Cause.Takeover && await _holder.HasRenewedAsync(progress, cancellation).ConfigureAwait(false))
+            var cause = _state.Obstacle!.Cause;
+            if (cause != previous?.Cause)
+            {
+                await AskForRemovalAsync(cause, cancellation).ConfigureAwait(false);
+            }
+
+            if (cause == WaitCause.Takeover && await _holder.HasRenewedAsync(progress, cancellation).ConfigureAwait(false))
             {
                 _local.NoteLiving(progress.Owner);
             }
 
-            await PauseAsync(obstacle, commit, attempt, cancellation).ConfigureAwait(false);
+            await PauseAsync(cause, commit, attempt, cancellation).ConfigureAwait(false);
 
             // This instance's commit saves the query. It says nothing of what others have done to the tables, such as emptying them.
-            var isKnown = obstacle.Cause == Cause.Events && commit.IsCompleted;
+            var isKnown = cause == WaitCause.Events && commit.IsCompleted;
             commit = _local.NextCommit;
             progress = isKnown && _local.Progress is { } latest && latest.Owner == progress.Owner
                 ? latest
                 : await ReadAsync(cancellation).ConfigureAwait(false);
         }
-
-        return progress;
     }
 
     private async Task<ProjectionProgress> ReadAsync(CancellationToken cancellation)
@@ -127,123 +101,85 @@ internal sealed class ProjectionWait(ProjectionTable table)
         return progress;
     }
 
-    private async ValueTask<Obstacle?> FindObstacleAsync(ProjectionProgress progress, OwnRow? own, CancellationToken cancellation)
+    private async ValueTask<WaitVerdict> DecideAsync(ProjectionProgress progress, OwnRow? own, CancellationToken cancellation)
     {
-        if (!_hasTarget && !await FindTargetAsync(progress, cancellation).ConfigureAwait(false))
+        if (_state.Target is null)
         {
-            if (!table.RepairsItself)
+            var end = await table.Source.ReadEndAsync(cancellation).ConfigureAwait(false);
+            var continues = await table.Source.MayContinueAsync(progress, end, cancellation).ConfigureAwait(false);
+            RequireRepair(progress, continues);
+            _state = _state with { Target = continues ? end : null, FirstErasure = progress.Erasure };
+        }
+
+        var hasFailure = _local.Runner?.Problem is not null;
+        var facts = new WaitFacts(progress, table.AuthorOf(progress), _local.LockFactsOf(progress), hasFailure, Now);
+        while (true)
+        {
+            (_state, var verdict) = TableMachine.Wait(_state, facts);
+            switch (verdict)
             {
-                throw table.Source.Discontinued(progress);
+                case WaitVerdict.ReadOwnRow:
+                    facts = facts with { HasOwnRow = await own!.IsWrittenAsync(cancellation).ConfigureAwait(false) };
+                    break;
+                case WaitVerdict.ReadTail:
+                    var isErased = await IsTailErasedAsync(progress, cancellation).ConfigureAwait(false);
+                    _state = _state with { IsTailErased = isErased, TailReadAt = Now };
+                    break;
+                default:
+                    return verdict;
             }
-
-            return new(Cause.Restore);
         }
-
-        var outdated = AcceptsOutdated ? null : FindOutdated(progress, own);
-        if (outdated is not null && (own is null || !await own.IsWrittenAsync(cancellation).ConfigureAwait(false)))
-        {
-            return outdated;
-        }
-
-        // Later erasures must not prolong the wait. After a restore, the table's last erasure can begin above the cluster's.
-        if (progress.Erasure is { } followed && _end.LastErasure is { } last
-            && followed != last && (followed < last || followed == _first.Erasure))
-        {
-            return new(Cause.Erasure, followed);
-        }
-
-        var isBehind = progress.Position < _end.LastOffset && !await IsTailErasedAsync(progress, cancellation).ConfigureAwait(false);
-        return isBehind || IsUndecided(progress) ? new(Cause.Events, progress.Position) : null;
     }
 
-    /// <returns>False if the position is an earlier tenant's or from before a restore, and must not pass for progress.</returns>
-    private async Task<bool> FindTargetAsync(ProjectionProgress progress, CancellationToken cancellation)
+    private async Task<bool> IsTailErasedAsync(ProjectionProgress progress, CancellationToken cancellation)
     {
-        _first = progress;
-        _end = await table.Source.ReadEndAsync(cancellation).ConfigureAwait(false);
-        _hasTarget = await table.Source.MayContinueAsync(progress, _end, cancellation).ConfigureAwait(false);
-        return _hasTarget;
+        var continues = await table.ContinuesAsync(progress, cancellation).ConfigureAwait(false);
+        RequireRepair(progress, continues);
+        var next = continues ? await table.Source.FindNextAsync(progress, cancellation).ConfigureAwait(false) : null;
+        return continues && (next is null || next.Offset > _state.Target!.LastOffset);
     }
 
-    private Obstacle? FindOutdated(ProjectionProgress progress, OwnRow? own) => progress switch
+    private void RequireRepair(ProjectionProgress progress, bool continues)
     {
-        { IsEmptied: true } => new(Cause.Emptied),
-        { Check: { } check } when !(AcceptsSample && check.IsPrecaution) => new(Cause.Check, Step: check.Step),
-        _ when own is null && MayTakeOver && table.IsOfOtherBuild(progress) && !_local.IsKeptElsewhere(progress) => new(Cause.Takeover),
-        _ => null,
-    };
-
-    /// <summary>A caller that accepts parked streams still needs the rows whose conflict is only temporary, but not later ones.</summary>
-    private bool IsUndecided(ProjectionProgress progress)
-    {
-        if (progress.UndecidedThrough is not { } through)
-        {
-            return false;
-        }
-
-        _undecidedThrough ??= through;
-        return !AcceptsParked || progress.Position < _undecidedThrough;
-    }
-
-    /// <summary>The position never reaches the target if the last events were erased.</summary>
-    private async ValueTask<bool> IsTailErasedAsync(ProjectionProgress progress, CancellationToken cancellation)
-    {
-        if (_isTailErased || _local.Time.GetElapsedTime(_sourceCheckedAt) < SourceCheckInterval)
-        {
-            return _isTailErased;
-        }
-
-        if (await table.ContinuesAsync(progress, cancellation).ConfigureAwait(false))
-        {
-            var next = await table.Source.FindNextAsync(progress, cancellation).ConfigureAwait(false);
-            _isTailErased = next is null || next.Offset > _end.LastOffset;
-        }
-        else if (!table.RepairsItself)
+        if (!continues && !table.RepairsItself)
         {
             throw table.Source.Discontinued(progress);
         }
-
-        _sourceCheckedAt = _local.Time.GetTimestamp();
-        return _isTailErased;
     }
 
-    private Task AskForRemovalAsync(Cause cause, CancellationToken cancellation)
+    private Task AskForRemovalAsync(WaitCause cause, CancellationToken cancellation)
     {
-        if (cause is Cause.Events or Cause.Check)
+        if (cause is WaitCause.Events or WaitCause.Check)
         {
             return Task.CompletedTask;
         }
 
-        _local.IsTakeoverWanted |= cause == Cause.Takeover;
+        _local.IsTakeoverWanted |= cause == WaitCause.Takeover;
         _local.WakeOwner();
-        return cause == Cause.Erasure || _local.Runner is not null ? Task.CompletedTask : WakeSpaceAsync(cancellation);
+        return cause == WaitCause.Erasure || _local.Runner is not null ? Task.CompletedTask : wakeSpace(cancellation);
     }
 
-    private void RefuseIfStuck(Obstacle obstacle, TimeSpan waited)
+    private ActorClusterException Stuck(Obstacle obstacle)
     {
         var runner = _local.Runner;
-        var failure = runner?.Problem?.Text;
-        if (waited < (failure is null ? table.StuckTimeout : FailureTimeout))
-        {
-            return;
-        }
-
+        var waited = Now - _state.MovedAt;
         var awaited = obstacle.Cause switch
         {
-            Cause.Events => $"the events after offset {obstacle.Mark} of topic '{table.Topic}'",
-            Cause.Erasure => "an erasure",
-            Cause.Check => "the check of its rows",
+            WaitCause.Events => $"the events after offset {obstacle.Mark} of topic '{table.Topic}'",
+            WaitCause.Erasure => "an erasure",
+            WaitCause.Check => "the check of its rows",
             _ => "its repair",
         };
-        var cause = failure ?? $"this instance {runner?.State ?? "does not run it"}";
-        throw new ActorClusterException(
+        var cause = runner?.Problem?.Text ?? $"this instance {runner?.State ?? "does not run it"}";
+        cause += Transaction.Current is null ? "" : ". The wait runs in a TransactionScope, which may hide new rows: wait before it begins";
+        return new(
             ErrorCodes.Unavailable, $"'{table.Name}' has made no progress with {awaited} for {waited.TotalSeconds:0} s: {cause}");
     }
 
     /// <summary>Databases have no portable notification, so another instance's commits are polled.</summary>
-    private async Task PauseAsync(Obstacle obstacle, Task commit, int attempt, CancellationToken cancellation)
+    private async Task PauseAsync(WaitCause cause, Task commit, int attempt, CancellationToken cancellation)
     {
-        if (obstacle.Cause == Cause.Check)
+        if (cause == WaitCause.Check)
         {
             _local.AwaitCheck();
         }
@@ -253,7 +189,4 @@ internal sealed class ProjectionWait(ProjectionTable table)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }
-
-    /// <summary>Why the wait goes on. Two equal ones mean that there was no progress between them.</summary>
-    private sealed record Obstacle(Cause Cause, long Mark = 0, Guid Step = default);
 }

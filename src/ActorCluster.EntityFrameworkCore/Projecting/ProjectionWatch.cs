@@ -1,5 +1,6 @@
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
 
@@ -120,7 +121,8 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
     /// <summary>Null unless a check runs or is about to begin.</summary>
     private double? ShareChecked(ProjectionProgress progress)
     {
-        var awaitsTakeover = _table.Local.Runner is not null && _table.IsOfOtherBuild(progress) && !_table.Local.IsKeptElsewhere(progress);
+        var awaitsTakeover = _table.Local.Runner is not null
+            && TableMachine.AwaitsTakeover(_table.AuthorOf(progress), _table.Local.LockFactsOf(progress));
         return progress.IsEmptied || awaitsTakeover ? 0 : progress.Check?.ShareDone(progress.Position);
     }
 

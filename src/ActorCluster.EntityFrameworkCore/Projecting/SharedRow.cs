@@ -36,6 +36,11 @@ internal sealed class SharedRow(string name, List<ProjectionDefinition> parts, F
     public Task<bool> IsMarkedAsync(Database database, CancellationToken cancellation) =>
         database.UseAsync(db => Marked(db).AnyAsync(cancellation));
 
+    public async Task<ProjectionProgress> ReadAsync(Database database, CancellationToken cancellation) =>
+        await database.UseAsync(db => Own(db.Rows<ProjectionRow>()).SingleOrDefaultAsync(cancellation)) is { } row
+            ? new(row.Identity, row.Owner, row.Position, row.PublishedAtUnixMs)
+            : ProjectionProgress.Start;
+
     public async Task<ProjectionProgress> GetOrAddAsync(Database database, CancellationToken cancellation)
     {
         var added = new ProjectionRow { Name = name, Identity = Guid.NewGuid() };

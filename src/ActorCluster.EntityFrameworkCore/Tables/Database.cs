@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -33,6 +34,23 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         if (!await UseAsync(db => db.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancellation)))
         {
             throw new InvalidOperationException($"the database of {Name} does not exist yet");
+        }
+    }
+
+    /// <returns>Null if the database lacks a table that the read needs.</returns>
+    /// <inheritdoc cref="RequireAsync" path="/exception"/>
+    public async Task<T?> ReadIfMigratedAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
+        where T : class
+    {
+        const string UndefinedTable = "42P01";
+        await RequireAsync(cancellation);
+        try
+        {
+            return await read(cancellation);
+        }
+        catch (DbException cause) when (cause.SqlState == UndefinedTable || cause.Message.Contains("no such table"))
+        {
+            return null;
         }
     }
 

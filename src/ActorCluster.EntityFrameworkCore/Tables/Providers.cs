@@ -11,4 +11,6 @@ internal static class Providers
     public static bool IsSqlite(DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
 
     public static bool IsPostgres(DbContext db) => db.Database.ProviderName == Postgres;
+
+    public static bool IsSupported(DbContext db) => IsSqlite(db) || IsPostgres(db);
 }

@@ -18,22 +18,21 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
 
     /// <summary>Null stands for a turn that the worker has given back.</summary>
     private readonly Channel<P.OrchestratorResponse?> _responses = Channel.CreateUnbounded<P.OrchestratorResponse?>();
+    private readonly RenameFinder _renames;
     private readonly ServiceProvider _provider;
     private readonly List<IHostedService> _started = [];
 
-    public ReplayWorker(Action<DurableTaskRegistry> tasks, WorkflowReplayOptions options)
+    public ReplayWorker(Action<DurableTaskRegistry> tasks, WorkflowReplayOptions options, ValueSerializer values)
     {
-        Renames = new(ValueSerializer.For(options.Json));
+        _renames = new(values);
         var services = new ServiceCollection();
-        services.AddSingleton(provider => new ClusterChannel(provider, this, Renames));
+        services.AddSingleton(provider => new ClusterChannel(provider, this, _renames));
         var worker = services.AddWorkflows(tasks);
         options.ConfigureWorker?.Invoke(worker);
         services.TryAddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.TryAddSingleton(typeof(ILogger<>), typeof(Logger<>));
         _provider = services.BuildServiceProvider();
     }
-
-    public RenameFinder Renames { get; }
 
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -44,8 +43,15 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
         }
     }
 
+    /// <summary>Returns null if the code matches the history.</summary>
+    public async Task<string?> FindMismatchAsync(HistoryReplay replay, CancellationToken cancellation)
+    {
+        var actions = await RunAsync(replay.Request, cancellation).ConfigureAwait(false);
+        return _renames.Take() ?? replay.MismatchWith(actions);
+    }
+
     /// <summary>Returns the actions that the code asks for; null if the worker gives the turn back.</summary>
-    public async Task<List<P.OrchestratorAction>?> RunAsync(P.OrchestratorRequest turn, CancellationToken cancellation)
+    private async Task<List<P.OrchestratorAction>?> RunAsync(P.OrchestratorRequest turn, CancellationToken cancellation)
     {
         _turns.Writer.TryWrite(new() { OrchestratorRequest = turn, CompletionToken = "replay" });
         List<P.OrchestratorAction> actions = [];

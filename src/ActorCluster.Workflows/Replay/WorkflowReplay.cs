@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Values.Serialization;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 
@@ -49,7 +50,7 @@ public static class WorkflowReplay
     {
         ArgumentNullException.ThrowIfNull(histories);
         ArgumentNullException.ThrowIfNull(tasks);
-        var worker = new ReplayWorker(tasks, options ?? new());
+        var worker = new ReplayWorker(tasks, options ?? new(), ValueSerializer.For(options?.Json));
         await using var stopping = worker.ConfigureAwait(false);
         await worker.StartAsync(cancellation).ConfigureAwait(false);
         List<ReplayMismatch> mismatches = [];
@@ -63,8 +64,7 @@ public static class WorkflowReplay
             }
 
             count++;
-            var actions = await worker.RunAsync(replay.Request, cancellation).ConfigureAwait(false);
-            if ((worker.Renames.Take() ?? replay.MismatchWith(actions)) is { } reason)
+            if (await worker.FindMismatchAsync(replay, cancellation).ConfigureAwait(false) is { } reason)
             {
                 mismatches.Add(new(history.InstanceId, replay.Workflow, reason));
             }

@@ -1,5 +1,6 @@
 using ActorCluster.Breakers;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Compatibility;
 using ActorCluster.Events;
 using ActorCluster.Kv;
@@ -36,8 +37,10 @@ public static class ActorClusterServices
 
         var options = new ActorClusterOptions();
         configure?.Invoke(options);
-        services.AddSingleton(options);
-        services.AddSingleton(provider => new HostedNode(options, provider));
+        services.AddSingleton(options).AddSingleton(_ => new EmbeddedCluster(options.Json));
+        services.AddSingleton(provider => provider.GetRequiredService<CheckedCluster>().Client is null
+            ? new HostedNode(options, provider)
+            : throw new NotSupportedException("a check starts no node, so its code can use only IActorCluster and the parts of that"));
         services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().Node.CreateClient());
         Add(node => node);
         Add<IKeyValueStore>(node => node.Keys);

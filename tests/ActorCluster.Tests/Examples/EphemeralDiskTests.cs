@@ -82,7 +82,7 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
         var sources = ServiceTemplate.SourcesOf("Service");
         sources["Bank.cs"] = RemoteBank;
         sources["Program.cs"] = sources["Program.cs"].Replace(
-            "app.Run();",
+            "return await app.RunOrCheckAsync(args);",
             """await app.StartAsync(); Console.WriteLine($"serves {app.Urls.Single()}"); await app.WaitForShutdownAsync();""");
         return sources.Values;
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using ActorCluster.Client.Messages;
@@ -24,12 +25,16 @@ internal sealed class InstanceReporter : IDisposable
     private static readonly TimeSpan LongestCheckPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>One lost report must not move a table to another version.</summary>
+    private static readonly TimeSpan VersionsLifetime = TimeSpan.FromSeconds(15);
+
     private static readonly string Release =
         typeof(InstanceReporter).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
 
     private static readonly InstanceAccepted NothingAccepted = new([], []);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentDictionary<VersionOffer, bool> _offers = [];
     private readonly ServiceIdentity _identity;
     private readonly Lazy<List<IHostedWork>> _work;
     private readonly ClusterCalls? _calls;
@@ -38,6 +43,8 @@ internal sealed class InstanceReporter : IDisposable
     private volatile InstanceAccepted _accepted = NothingAccepted;
     private volatile IReadOnlyList<WorkPart> _parts = [];
     private volatile InstanceStage _stage;
+    private volatile TableVersion[] _otherVersions = [];
+    private long _acceptedAt;
     private Task? _reporting;
     private string? _failureCode;
 
@@ -62,6 +69,18 @@ internal sealed class InstanceReporter : IDisposable
 
     /// <inheritdoc cref="InstanceAccepted.Expired"/>
     public IReadOnlyList<string> ExpiredInstances => _accepted.Expired;
+
+    /// <inheritdoc cref="InstanceAccepted.Versions"/>
+    public IReadOnlyList<TableVersion> OtherVersions =>
+        Stopwatch.GetElapsedTime(Volatile.Read(ref _acceptedAt)) < VersionsLifetime ? _otherVersions : [];
+
+    /// <summary>Adds a table's version to each report, until the result is disposed of.</summary>
+    public IDisposable Offer(Func<TableVersion> version)
+    {
+        var offer = new VersionOffer(this, version);
+        _offers[offer] = true;
+        return offer;
+    }
 
     /// <summary>Whether the nodes get a table's report within this one, so that the table need not send its own.</summary>
     public bool Carries(string tableId) => _accepted.Tables.Contains(tableId);
@@ -167,6 +186,8 @@ internal sealed class InstanceReporter : IDisposable
             var path = $"{ServiceList.Path}/{_identity.Name}/instances/{_identity.Instance}";
             var request = new ApiRequest(HttpMethod.Put, path, Json.Lenient(Compose()));
             _accepted = (await _calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false)).Read<InstanceAccepted>();
+            _otherVersions = _accepted.Versions ?? [];
+            Volatile.Write(ref _acceptedAt, Stopwatch.GetTimestamp());
             _failureCode = null;
         }
         catch (Exception cause)
@@ -182,7 +203,7 @@ internal sealed class InstanceReporter : IDisposable
         var tables = _stage == InstanceStage.Stopped ? [] : _work.Value.SelectMany(each => each.Tables).Take(MaxTables);
         return new(
             Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, $"{_identity.Defaults}", [.. parts],
-            _identity.SilenceTimeoutMs, _space, [.. tables]);
+            _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)]);
     }
 
     private void NoteFailure(Exception cause, bool isStop)
@@ -192,5 +213,12 @@ internal sealed class InstanceReporter : IDisposable
         var hint = code == ErrorCodes.NotFound ? " (the nodes need release 0.10)" : "";
         _log.Log(level, "The cluster has not taken the report of service {Service}: {Reason}", _identity.Name, cause.Message + hint);
         _failureCode = code;
+    }
+
+    private sealed class VersionOffer(InstanceReporter reporter, Func<TableVersion> version) : IDisposable
+    {
+        public TableVersion Version => version();
+
+        public void Dispose() => reporter._offers.TryRemove(this, out _);
     }
 }

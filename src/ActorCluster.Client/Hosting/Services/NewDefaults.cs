@@ -14,6 +14,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>A worker refuses a stored value whose class seems to have a renamed member.</summary>
     public bool ChecksRenames => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>The highest running <c>HasCodeVersion</c> keeps a table, and no strict wait accepts a lower version's rows.</summary>
+    public bool OrdersCodeVersions => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>A database's error without a known code stops a table, instead of parking the streams that it was writing.</summary>
+    public bool TakesUnknownErrorsForOutages => Release >= ReleaseDefaults.V0_10;
+
     /// <summary>A silent instance loses its workflows' items and its open transactions.</summary>
     public bool ExpiresSilence => Release >= ReleaseDefaults.V0_10;
 

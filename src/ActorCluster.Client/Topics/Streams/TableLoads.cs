@@ -17,7 +17,11 @@ internal sealed record LoadedRow<T>(string Key, long Version, T? State, Exceptio
 /// <param name="Rows">In the order of the keys.</param>
 /// <param name="Offset">They all have the topic's events up to this offset.</param>
 internal sealed record TableLoad<T>(List<LoadedRow<T>> Rows, long Offset)
-    where T : class;
+    where T : class
+{
+    /// <summary>The stream has no event after this offset.</summary>
+    public long OffsetOf(LoadedRow<T> row) => row.Offset > 0 ? row.Offset : Offset;
+}
 
 /// <summary>
 /// Gives an aggregate's table the states of its rows: by one request for many streams, or by folding the events of its subscription.

@@ -1,29 +1,17 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Values;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>
-/// Decides which rows of a table are outdated: those of new events, of parked streams, of erasures and of a check. The
-/// <see cref="RowRefresher{T}"/> then treats them all alike, so a row never depends on an earlier row.
+/// Takes the steps that <see cref="TableMachine"/> chooses, and finds their outdated rows: those of new events, parked streams, erasures
+/// and a check. The <see cref="RowRefresher{T}"/> then treats them all alike, so a row never depends on an earlier row.
 /// </summary>
 internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> refresher) : ProjectionRun(refresher.Progress)
     where T : class
 {
-    private const int MinStepRows = 16;
-    private const int MaxStepRows = 1000;
-
-    /// <summary>A check goes by the keys' hashes, so its first rows are a random sample.</summary>
-    private const int SampleRows = 2000;
-
-    /// <summary>New events wait for a step, so its size adapts to take about this long.</summary>
-    private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>A step seems very long if a test has skipped time during it.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
-
-    private static readonly Backoff RetryPauses = Backoff.OfMilliseconds(1000, 60_000);
+    private const int MaxStepRows = TableMachine.MaxStepRows;
 
     private readonly long _startedAt = table.Local.Time.GetTimestamp();
     private readonly SqliteBytes _bytes = new(table.Database);
@@ -35,25 +23,17 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     /// <summary>The erasure that the running pass over the erased keys will have followed, and its next page.</summary>
     private (long Erasure, string From)? _erasurePass;
 
-    private TimeSpan _checkAt;
-    private int _stepRows = MinStepRows;
-    private long _checkedRows;
-    private TimeSpan _retryAt;
-    private int _retries;
-    private long? _retriedAtPosition;
-    private Guid _retryRequest = refresher.Progress.RetryRequest;
+    private RunState _state = new(refresher.Progress.RetryRequest);
 
     public override IReadOnlyList<ParkedStream> Parked => [.. refresher.Parked.ByKey.Values.Select(each => each.Stream)];
 
-    public override TimeSpan UntilNextStep => HasErasures ? TimeSpan.Zero : UntilRetry < UntilCheck ? UntilRetry : UntilCheck;
+    public override TimeSpan UntilNextStep => Next.At - Now;
 
     private TimeSpan Now => table.Local.Time.GetElapsedTime(_startedAt);
 
     private bool HasErasures => _erasurePass is not null || _noticedErasure != Progress.Erasure;
 
-    private TimeSpan UntilRetry => refresher.Parked.ByKey.IsEmpty ? TimeSpan.MaxValue : _retryAt - Now;
-
-    private TimeSpan UntilCheck => Progress.Check is null ? TimeSpan.MaxValue : _checkAt - Now;
+    private (TableStep Step, TimeSpan At) Next => TableMachine.Next(_state, Progress, HasErasures, Now);
 
     public override void Notice(ProjectionProgress stored, TopicEnd end)
     {
@@ -64,11 +44,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
             refresher.Loads.Distrust(end.LastOffset);
         }
 
-        if (stored.RetryRequest != _retryRequest)
-        {
-            _retryRequest = stored.RetryRequest;
-            _retryAt = TimeSpan.Zero;
-        }
+        _state = TableMachine.AfterPoll(_state, stored);
     }
 
     public override async Task<bool> ApplyAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
@@ -94,11 +70,12 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         await _bytes.TruncateLogAsync(Progress.Erasure);
     }
 
-    /// <summary>Parked streams come first: after a fix, they make room below the limit.</summary>
-    public override Task<bool> StepAsync(CancellationToken cancellation) =>
-        UntilRetry <= TimeSpan.Zero ? RetryAsync(Progress, cancellation)
-        : HasErasures ? FollowErasuresAsync(cancellation)
-        : CheckAsync(cancellation);
+    public override Task<bool> StepAsync(CancellationToken cancellation) => Next.Step switch
+    {
+        TableStep.RetryParked => RetryAsync(Progress, cancellation),
+        TableStep.FollowErasures => FollowErasuresAsync(cancellation),
+        var step => CheckAsync(step, cancellation),
+    };
 
     /// <summary>The keys whose rows lack one of these events. No row has an event after the last load, so those need no query.</summary>
     private async Task<List<string>> FindBehindAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
@@ -119,17 +96,11 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     /// <summary>The end of an erasure or a check retries too, because it may have removed the cause.</summary>
     private Task<bool> RetryAsync(ProjectionProgress after, CancellationToken cancellation)
     {
-        var isTimed = UntilRetry <= TimeSpan.Zero;
-        var isAtRest = isTimed && _retriedAtPosition == Progress.Position;
-        if (isTimed)
-        {
-            _retriedAtPosition = Progress.Position;
-            _retryAt = Now + RetryPauses.After(++_retries);
-        }
+        (_state, var isAtRest) = TableMachine.BeforeRetry(_state, Progress, Now);
 
         // Of two streams that want one unique value, only the one whose old row has it can succeed, and only if it goes first.
         var keys = refresher.Parked.ByKey.Keys;
-        return RefreshAsync(new([.. _retries % 2 == 0 ? keys : keys.Reverse()], after) { IsAtRest = isAtRest }, cancellation);
+        return RefreshAsync(new([.. _state.Retries % 2 == 0 ? keys : keys.Reverse()], after) { IsAtRest = isAtRest }, cancellation);
     }
 
     private async Task<bool> FollowErasuresAsync(CancellationToken cancellation)
@@ -155,32 +126,24 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         return _erasurePass is not null || await RetryAsync(Progress with { Erasure = erasure }, cancellation);
     }
 
-    private async Task<bool> CheckAsync(CancellationToken cancellation)
+    private async Task<bool> CheckAsync(TableStep step, CancellationToken cancellation)
     {
         var startedAt = Now;
-        var (keys, next) = await _checker.NextAsync(WithFinding(Progress.Check!), _stepRows, cancellation);
-        var after = Progress with { Check = next };
+        var check = Progress.Check! with { Step = Guid.NewGuid() };
+        var (keys, next) = step == TableStep.Sample
+            ? (await _checker.DrawAsync(_state.SampledPlaces, cancellation), check)
+            : await _checker.NextAsync(check, _state.StepRows, cancellation);
         if (next is null)
         {
-            return await RetryAsync(after, cancellation);
+            return await RetryAsync(Progress with { Check = null }, cancellation);
         }
 
-        var isOwner = await RefreshAsync(new(keys, after), cancellation);
-        _checkedRows += keys.Count;
-        var took = Now - startedAt;
-        _stepRows = Math.Clamp(took > 2 * StepTime ? _stepRows / 2 : took < StepTime ? 2 * _stepRows : _stepRows, MinStepRows, MaxStepRows);
-
-        // A routine check leaves half of the time to the application.
-        _checkAt = next.IsUrgent || table.Local.IsCheckAwaited ? TimeSpan.Zero : Now + (took < LongestPause ? took : LongestPause);
+        var refresh = new Refresh(keys, Progress) { Judge = hasWrongRow => TableMachine.Judge(_state, next, hasWrongRow) };
+        var isOwner = await RefreshAsync(refresh, cancellation);
+        var isHurried = next.IsUrgent || table.Local.IsCheckAwaited;
+        _state = TableMachine.AfterCheck(_state, step, refresher.RightStreams, isHurried, Now - startedAt, Now);
         return isOwner;
     }
-
-    private RowCheck WithFinding(RowCheck check) => check switch
-    {
-        _ when refresher.HasFoundWrongRow => check with { Finding = CheckFinding.WrongRow },
-        { Finding: CheckFinding.None } when _checkedRows >= SampleRows => check with { Finding = CheckFinding.RightSample },
-        _ => check,
-    };
 
     private async Task<bool> RefreshAsync(Refresh refresh, CancellationToken cancellation)
     {
@@ -189,13 +152,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
             return false;
         }
 
-        if (refresher.Progress.Parked > Progress.Parked)
-        {
-            var soon = Now + RetryPauses.First;
-            _retryAt = Progress.Parked > 0 && _retryAt < soon ? _retryAt : soon;
-            _retries = 0;
-        }
-
+        _state = TableMachine.AfterCommit(_state, Progress, refresher.Progress, Now);
         Progress = refresher.Progress;
         return true;
     }

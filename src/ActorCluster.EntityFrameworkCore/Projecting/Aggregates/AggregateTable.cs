@@ -1,6 +1,9 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
@@ -27,6 +30,9 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     /// <summary>A takeover from a dead instance needs about half of this.</summary>
     public override TimeSpan StuckTimeout => TimeSpan.FromSeconds(20);
+
+    public override TableVersion? CodeVersion =>
+        Defaults.OrdersCodeVersions && build.Version is { } version ? new(Guid.Empty, version, Tag, CanWrite: false) : null;
 
     private long Tag => build.TagOf<T>(Calls.Values);
 
@@ -81,8 +87,26 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     public bool HasRow(T? state) => state is not null && deletesRowWhen?.Invoke(state) != true;
 
+    public override Task CheckDeploymentAsync(CheckRun run, string subject) =>
+        new TableCheck<T>(this, run, subject).RunAsync(declaresVersion: build.Version is not null);
+
+    public override Task RequireColumnsAsync(CancellationToken cancellation) =>
+        Database.UseAsync(async db =>
+        {
+            await new AggregateRows<T>(db).RequireColumnsAsync(cancellation);
+            return true;
+        });
+
     public async Task<bool> HasRowAsync(LoadedStream<T?> written, CancellationToken cancellation)
     {
+        if (CodeVersion is not null)
+        {
+            // A lower version may have written the row before the takeover, so the stream's version does not tell.
+            var load = await new StreamLoads<T>(this, mayShareStates: false).LoadAsync([written.Key], events: null, cancellation);
+            var compared = await Database.UseAsync(db => new RowComparison<T>().CompareAsync(db, StreamRow.AllIn(load), cancellation));
+            return compared is [{ Match: RowMatch.Same }];
+        }
+
         var found = await UseRowsAsync(rows => rows.FindAsync([written.Key], cancellation)).ConfigureAwait(false);
         return found.TryGetValue(written.Key, out var row) ? row.Offset > 0 && row.Version >= written.Version : !HasRow(written.State);
     }
@@ -106,7 +130,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         }
 
         var parked = ParkedSet.Of(progress.Parked > 0 ? await ReadParkedAsync(cancellation) : [], progress.UndecidedThrough);
-        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db)));
+        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db, Defaults)));
         return new AggregateRun<T>(this, new(this, writer, progress, parked));
     }
 
@@ -128,7 +152,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         {
             await Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation)
                 .ConfigureAwait(false);
-            var started = ProjectionProgress.Start with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
+            var started = ProjectionProgress.Start with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) { Step = owner } };
             await Markers.SaveAsync(db, ProjectionProgress.Start, started, cancellation).ConfigureAwait(false);
             return true;
         }
@@ -139,36 +163,26 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     public Task<TResult> UseRowsAsync<TResult>(Func<AggregateRows<T>, Task<TResult>> use) => Database.UseAsync(db => use(new(db)));
 
-    /// <summary>The progress with which a new owner begins.</summary>
     private async Task<ProjectionProgress> PlanAsync(ProjectionProgress stored, TopicEnd end, CancellationToken cancellation)
     {
-        if (end.IsOfOtherTenant(stored))
-        {
-            return ProjectionProgress.Start with { Erasure = 0, Tenant = end.Tenant };
-        }
-
-        var next = stored.IsEmptied ? stored with { Witness = null } : stored;
-        if (await Source.IsRestoredAsync(stored, cancellation))
-        {
-            Log.LogWarning("Topic '{Topic}' has gone back, as after a restore, so {Table} drops the events that it has lost", Topic, Name);
-            next = await RewindAsync(next, cancellation);
-            return await SkipDeletedAsync(next, cancellation) with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
-        }
-
-        next = await SkipDeletedAsync(next, cancellation);
-        if (stored.IsEmptied)
-        {
-            Log.LogWarning("Rows of {Table} were deleted, so it fills itself again", Name);
-            return next with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
-        }
+        var isRestored = !end.IsOfOtherTenant(stored) && await Source.IsRestoredAsync(stored, cancellation);
 
         // A table under a new name has rows, but no position.
         var hasOthersRows = OwnerTag.Of(stored.Owner) != Tag
             && (stored.Position > 0 || await UseRowsAsync(rows => rows.ListAsync(fromHash: null, limit: 1, cancellation)) is not []);
-        if (hasOthersRows)
+        var rewound = isRestored ? await RewindAsync(stored, cancellation) : null;
+        var next = TableMachine.TakeOver(stored, new(end, await FirstOffsetAsync(cancellation), hasOthersRows, rewound));
+        if (isRestored)
+        {
+            Log.LogWarning("Topic '{Topic}' has gone back, as after a restore, so {Table} drops the events that it has lost", Topic, Name);
+        }
+        else if (next.Check is not null && stored.IsEmptied)
+        {
+            Log.LogWarning("Rows of {Table} were deleted, so it fills itself again", Name);
+        }
+        else if (next.Check is not null && hasOthersRows)
         {
             Log.LogInformation("{Table} checks its rows in the background, after a deployment or for a rebuild", Name);
-            return next with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: stored.Check?.IsUrgent == true) };
         }
 
         return next;
@@ -188,13 +202,6 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         return applied?.Offset == position ? rewound.After(applied) : rewound;
     }
 
-    /// <summary>No stream has the events of a deleted topic, so no row needs them.</summary>
-    private async Task<ProjectionProgress> SkipDeletedAsync(ProjectionProgress stored, CancellationToken cancellation)
-    {
-        var gone = await FirstOffsetAsync(cancellation).ConfigureAwait(false) - 1;
-        return stored.Position < gone ? stored with { Position = gone, PublishedAtUnixMs = null } : stored;
-    }
-
     /// <summary>The transaction of a takeover.</summary>
     private Task<bool> ChangeAsync(ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation) =>
         Database.UseAsync(db => SingleAttempt.InTransactionAsync(db, "the takeover", async () =>
@@ -211,13 +218,8 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
                 await ParkedRows.ClearAsync(db, cancellation);
             }
 
-            // Only the position is compared with a restored cluster, so a row that is ahead of it is not trusted.
-            var hasStaleRows = await rows.MarkStaleAsync(after.Position, cancellation) > 0;
-            var check = after.Check ?? (hasStaleRows ? new(CheckPhase.End, Cursor: 0, IsUrgent: true) : null);
-
-            // Nor is a deletion that is ahead of it, which has left no row to mark.
-            var mayLackRows = before.DeletedThrough > after.Position && check?.Phase != CheckPhase.Rows;
-            check = mayLackRows ? new(CheckPhase.Events, Cursor: 0, IsUrgent: true) : check;
+            var hasRowsAhead = await rows.MarkStaleAsync(after.Position, cancellation) > 0;
+            var check = TableMachine.CheckAfterTakeover(before, after, hasRowsAhead);
             var saved = after with { Check = check is null ? null : check with { Step = Guid.NewGuid() }, DeletedThrough = 0 };
             await Markers.SaveAsync(db, before, saved, cancellation);
             return true;

@@ -1,4 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -14,23 +16,30 @@ internal sealed class RowChecker<T>(AggregateTable<T> table, long lastOffset)
     private const int EventsPerPage = 1000;
 
     private bool _mayHaveStaleRows = true;
+    private long? _firstOffset;
 
     /// <returns>The next streams, and the check after them, which is null if nothing is left.</returns>
     public async Task<(List<string> Keys, RowCheck? Next)> NextAsync(RowCheck check, int limit, CancellationToken cancellation)
     {
-        var next = check with { Step = Guid.NewGuid() };
         if (_mayHaveStaleRows && await table.UseRowsAsync(rows => rows.FindStaleAsync(limit, cancellation)) is [_, ..] stale)
         {
-            return (stale, next);
+            return (stale, check);
         }
 
         _mayHaveStaleRows = false;
         return check.Phase switch
         {
-            CheckPhase.Rows => await NextRowsAsync(next, limit, cancellation),
-            CheckPhase.Events => await NextMissingAsync(next, limit, cancellation),
+            CheckPhase.Rows => await NextRowsAsync(check, limit, cancellation),
+            CheckPhase.Events => await NextMissingAsync(check, limit, cancellation),
             _ => ([], null),
         };
+    }
+
+    public async Task<List<string>> DrawAsync(int place, CancellationToken cancellation)
+    {
+        _firstOffset ??= await table.FirstOffsetAsync(cancellation);
+        return await new StreamKeys(table.Calls, table.Topic)
+            .DrawAsync(_firstOffset.Value, lastOffset, place, TableMachine.SamplePlaces, cancellation);
     }
 
     private async Task<(List<string>, RowCheck?)> NextRowsAsync(RowCheck check, int limit, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -17,6 +18,11 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 internal sealed record StreamRow(string Key, long Version, long Offset, object? State)
 {
     public string Hash { get; } = ErasureList.HashOf(Key);
+
+    /// <summary>The rows of the streams that could be loaded, each with the offset of its own last event.</summary>
+    public static List<StreamRow> AllIn<T>(TableLoad<T> load)
+        where T : class =>
+        [.. load.Rows.Where(row => row.Failure is null).Select(row => new StreamRow(row.Key, row.Version, load.OffsetOf(row), row.State))];
 }
 
 /// <param name="Name">The column's name in the database.</param>
@@ -48,6 +54,49 @@ internal static class RowColumns
             .Concat(entity.GetComplexProperties().SelectMany(nested => ColumnsOf(table, nested, nested.Name, row => row.State))).ToList();
         return columns.Contains(null) || columns.Count != table.Columns.Count() ? null : [.. columns.OfType<RowColumn>()];
     }
+
+    /// <summary>The columns that find one version of a stream's row.</summary>
+    public static List<RowColumn> KeysOf(IEntityType entity) =>
+        [.. new[] { AggregateModel.KeyHash, AggregateModel.Version, SpaceColumn.NameIn(entity) }.OfType<string>()
+            .Select(name => ColumnOf(entity, entity.GetProperty(name))!)];
+
+    /// <summary>The columns that a state of this class decides, in any mapping. Null stands for members in another table.</summary>
+    public static List<RowColumn?> MembersOf(IEntityType entity)
+    {
+        var root = entity.GetRootType();
+        if (entity.GetTableMappings().ToList() is not [{ Table: var table }] || table.Name != root.GetTableName())
+        {
+            return [null];
+        }
+
+        var members = MembersOf(table, entity, path: "", row => row.State);
+        return entity.FindDiscriminatorProperty() is { } kind
+            ? [.. members, ColumnOf(kind, kind.Name, _ => entity.GetDiscriminatorValue())]
+            : [.. members];
+    }
+
+    private static IEnumerable<RowColumn?> MembersOf(ITable table, IEntityType entity, string path, Func<StreamRow, object?> owner)
+    {
+        var scalars = entity.GetProperties().Where(each => !each.IsShadowProperty() && !IsGenerated(each))
+            .Where(each => each.Name != SpaceColumn.NameIn(entity)).Select(each => ColumnOf(each, path + each.Name, MemberOf(owner, each)));
+        var nested = entity.GetComplexProperties().SelectMany(each => ColumnsOf(table, each, path + each.Name, owner));
+        return scalars.Concat(nested).Concat(OwnedBy(entity).SelectMany(OfOwned));
+
+        IEnumerable<RowColumn?> OfOwned(INavigation owned)
+        {
+            var type = owned.TargetEntityType;
+            var read = MemberOf(owner, owned);
+            if (type.GetContainerColumnName() is { } name)
+            {
+                return [new(name, path + owned.Name, table.FindColumn(name)!.StoreTypeMapping, row => JsonOf(owned, read(row)))];
+            }
+
+            return type.GetTableName() == table.Name ? MembersOf(table, type, $"{path}{owned.Name}.", read) : [null];
+        }
+    }
+
+    private static IEnumerable<INavigation> OwnedBy(ITypeBase type) =>
+        (type as IEntityType)?.GetNavigations().Where(each => each.ForeignKey.IsOwnership && !each.IsOnDependent) ?? [];
 
     private static RowColumn? ColumnOf(IEntityType entity, IProperty property)
     {
@@ -100,7 +149,7 @@ internal static class RowColumns
         return row => owner(row) is { } value ? getter.GetClrValue(value) : null;
     }
 
-    private static string? JsonOf(IComplexProperty nested, object? value)
+    private static string? JsonOf(IPropertyBase nested, object? value)
     {
         if (value is null)
         {
@@ -121,17 +170,17 @@ internal static class RowColumns
             case (IProperty property, not null):
                 (property.GetJsonValueReaderWriter() ?? property.GetTypeMapping().JsonValueReaderWriter)!.ToJson(writer, value);
                 break;
-            case (IComplexProperty { IsCollection: true } list, IEnumerable items):
+            case ({ IsCollection: true }, IEnumerable items):
                 writer.WriteStartArray();
                 foreach (var item in items)
                 {
-                    WriteObject(writer, list.ComplexType, item ?? throw new InvalidOperationException($"{list.Name} has a null item"));
+                    WriteObject(writer, TypeOf(member), item ?? throw new InvalidOperationException($"{member.Name} has a null item"));
                 }
 
                 writer.WriteEndArray();
                 break;
-            case (IComplexProperty nested, not null):
-                WriteObject(writer, nested.ComplexType, value);
+            case (_, not null):
+                WriteObject(writer, TypeOf(member), value);
                 break;
             default:
                 writer.WriteNullValue();
@@ -139,11 +188,14 @@ internal static class RowColumns
         }
     }
 
+    private static ITypeBase TypeOf(IPropertyBase nested) =>
+        nested is INavigation owned ? owned.TargetEntityType : ((IComplexProperty)nested).ComplexType;
+
     /// <summary>The order is EF Core's, because SQLite compares a document with a query's parameter as text.</summary>
-    private static void WriteObject(Utf8JsonWriter writer, IComplexType type, object item)
+    private static void WriteObject(Utf8JsonWriter writer, ITypeBase type, object item)
     {
         writer.WriteStartObject();
-        foreach (var property in type.GetProperties())
+        foreach (var property in type.GetProperties().Where(each => !each.IsShadowProperty() && each.GetJsonPropertyName() is not null))
         {
             writer.WritePropertyName(property.GetJsonPropertyName()!);
             WriteMember(writer, property, property.GetGetter().GetClrValue(item));
@@ -153,6 +205,12 @@ internal static class RowColumns
         {
             writer.WritePropertyName(nested.GetJsonPropertyName()!);
             WriteMember(writer, nested, nested.GetGetter().GetClrValue(item));
+        }
+
+        foreach (var owned in OwnedBy(type))
+        {
+            writer.WritePropertyName(owned.TargetEntityType.GetJsonPropertyName()!);
+            WriteMember(writer, owned, owned.GetGetter().GetClrValue(item));
         }
 
         writer.WriteEndObject();

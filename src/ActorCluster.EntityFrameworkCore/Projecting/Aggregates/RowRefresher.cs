@@ -14,6 +14,9 @@ internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
     /// <summary>The batch that has outdated the rows; null for background work.</summary>
     public IReadOnlyList<Event>? Events { get; init; }
 
+    /// <summary>Gives the check to store, by whether a row was wrong; null unless this is a step of a check.</summary>
+    public Func<bool, RowCheck>? Judge { get; init; }
+
     /// <summary>Whether the old rows hold erased data, and must go even if their streams cannot be loaded or stored.</summary>
     public bool AreErased { get; init; }
 
@@ -28,6 +31,8 @@ internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
 internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writer, ProjectionProgress progress, ParkedSet parked)
     where T : class
 {
+    private readonly RowComparison<T> _comparison = new();
+
     public WriteSession Session { get; } = new(table.Database, isReusable: !writer.UsesSaveChanges);
 
     public StreamLoads<T> Loads { get; } = new(table, mayShareStates: !writer.UsesSaveChanges);
@@ -36,8 +41,8 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
 
     public ParkedSet Parked { get; private set; } = parked;
 
-    /// <summary>Whether background work has changed a row that no later event has outdated.</summary>
-    public bool HasFoundWrongRow { get; private set; }
+    /// <summary>How many streams the last step of a check has found right.</summary>
+    public int RightStreams { get; private set; }
 
     /// <returns>False if the owner is fenced, or the table was emptied.</returns>
     public async Task<bool> RefreshAsync(Refresh refresh, CancellationToken cancellation)
@@ -45,7 +50,8 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
         var load = await Loads.LoadAsync(refresh.Keys, refresh.Events, cancellation);
         try
         {
-            return await CommitAsync(new(refresh, load, Refused: [], TriesEachRow: false), cancellation);
+            var whole = new Attempt(refresh, load, Refused: [], TriesEachRow: false);
+            return await CommitAsync(refresh.Judge is null ? whole : await CompareAsync(whole, cancellation), cancellation);
         }
         catch (Exception cause) when (refresh.Keys.Count > 0 && !cancellation.IsCancellationRequested)
         {
@@ -54,7 +60,7 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
 
         // A folded batch does not tell how far the topic has come, which decides whether a conflict can still pass.
         load = await Loads.LoadAsync(refresh.Keys, events: null, cancellation);
-        var attempt = new Attempt(refresh, load, Refused: [], TriesEachRow: true);
+        var attempt = new Attempt(refresh, load, Refused: [], TriesEachRow: true) { HasWrongRow = true };
         while (true)
         {
             // A refused stream gets its old row back, and that can be in the way of a further one.
@@ -65,6 +71,21 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
                 return isCommitted;
             }
         }
+    }
+
+    /// <summary>No other instance writes between this and the commit, unless that is fenced.</summary>
+    private async Task<Attempt> CompareAsync(Attempt attempt, CancellationToken cancellation)
+    {
+        var expected = StreamRow.AllIn(attempt.Load);
+        var compared = expected.Count == 0 ? [] : await table.Database.UseAsync(db => _comparison.CompareAsync(db, expected, cancellation));
+        var right = compared.Where(each => each.Match == RowMatch.Same).Select(each => each.Expected.Key).ToHashSet();
+        RightStreams = right.Count;
+
+        // The application's own code in a save may write more than the state, so it gets every row.
+        return attempt with { Unchanged = writer.UsesSaveChanges ? [] : right, HasWrongRow = compared.Exists(IsWrong) };
+
+        bool IsWrong(RowDifference each) => each.Match is RowMatch.Changed or RowMatch.Surplus or RowMatch.Uncompared
+            || (each.Match is RowMatch.Missing or RowMatch.OtherVersion && each.Expected.Offset <= Progress.Position);
     }
 
     private async Task<bool> CommitAsync(Attempt attempt, CancellationToken cancellation)
@@ -82,6 +103,7 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
         }
 
         var after = refresh.After with { Parked = parked.ByKey.Count, UndecidedThrough = parked.UndecidedThrough };
+        after = refresh.Judge is { } judge ? after with { Check = judge(attempt.HasWrongRow) } : after;
         after = Loads.DeletedThrough > after.Position ? after with { DeletedThrough = Loads.DeletedThrough } : after;
         var rows = load.Rows.Where(row => refresh.AreErased || !HasFailed(row))
             .Select(row => new StreamRow(row.Key, row.Version, load.Offset, HasFailed(row) ? null : row.State)).ToList();
@@ -134,10 +156,7 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
 
         if (!attempt.TriesEachRow)
         {
-            var existing = attempt.Refresh.Events is null ? ExistingRow.IsReplacedIfDifferent : ExistingRow.IsReplaced;
-            var written = await writer.WriteAsync(db, rows, existing, cancellation);
-            HasFoundWrongRow |= attempt.Refresh.Events is null
-                && written > attempt.Load.Rows.Count(row => row.Offset > Progress.Position);
+            await writer.WriteAsync(db, rows.FindAll(row => !attempt.Unchanged.Contains(row.Key)), cancellation);
             return true;
         }
 
@@ -192,5 +211,11 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
     /// <param name="Load">Its streams.</param>
     /// <param name="Refused">Collects the rows that the database has refused.</param>
     /// <param name="TriesEachRow">Whether the batch has failed as a whole.</param>
-    private sealed record Attempt(Refresh Refresh, TableLoad<T> Load, Dictionary<string, Exception> Refused, bool TriesEachRow);
+    private sealed record Attempt(Refresh Refresh, TableLoad<T> Load, Dictionary<string, Exception> Refused, bool TriesEachRow)
+    {
+        /// <summary>The streams whose rows need no write.</summary>
+        public HashSet<string> Unchanged { get; init; } = [];
+
+        public bool HasWrongRow { get; init; }
+    }
 }

@@ -8,16 +8,6 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
-/// <summary>What a statement does with a stream that has a row already.</summary>
-internal enum ExistingRow
-{
-    Fails,
-    IsReplaced,
-
-    /// <summary>The database compares the values, so a row that an earlier class has written is never read.</summary>
-    IsReplacedIfDifferent,
-}
-
 /// <summary>Writes many rows with one statement, in SQLite or PostgreSQL. That is several times cheaper than <c>SaveChanges</c>.</summary>
 internal sealed class RowSql
 {
@@ -25,35 +15,22 @@ internal sealed class RowSql
     private readonly int _rowsPerStatement;
     private readonly string _insert;
     private readonly string _replace;
-    private readonly string _ifDifferent;
     private readonly string[] _parameters;
 
     private RowSql(DbContext db, IEntityType entity, List<RowColumn> columns)
     {
         var sql = db.GetService<ISqlGenerationHelper>();
-        var isSqlite = Providers.IsSqlite(db);
         var key = entity.FindPrimaryKey()!.Properties.Select(part => part.Name).ToList();
         var changing = columns.FindAll(column => !key.Contains(column.Property) && column.Property != AggregateModel.KeyHash);
-        var compared = columns.Where(column => column.Property != AggregateModel.Offset).Select(column => Named(column.Property)).ToList();
         _columns = columns;
-
-        // In SQLite, the time to bind a parameter grows with their number.
-        _rowsPerStatement = Math.Max(1, (isSqlite ? 128 : 1024) / columns.Count);
+        _rowsPerStatement = RowsPerStatement(db, columns.Count);
         _parameters = [.. Enumerable.Range(0, _rowsPerStatement * columns.Count).Select(index => $"@p{index}")];
         _insert = $"INSERT INTO {RawSql.Escape(sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema()))} AS old_row "
             + $"({string.Join(", ", columns.Select(column => Named(column.Property)))}) VALUES ";
         _replace = $" ON CONFLICT ({string.Join(", ", key.Select(Named))}) DO UPDATE SET {string.Join(", ", changing.Select(Assignment))}";
 
-        // A comparison as text needs no equality of the column's type, and ignores its collation.
-        var differs = isSqlite
-            ? string.Join(" OR ", compared.Select(name => $"old_row.{name} IS NOT excluded.{name} COLLATE BINARY"))
-            : $"{TextOf("old_row")} <> {TextOf("excluded")}";
-        _ifDifferent = $" WHERE old_row.{Named(AggregateModel.Offset)} <= 0 OR {differs}";
-
         string Named(string property) =>
             RawSql.Escape(sql.DelimitIdentifier(columns.Find(column => column.Property == property)!.Name));
-
-        string TextOf(string row) => $"ROW({string.Join(", ", compared.Select(name => $"{row}.{name}"))})::text";
 
         // A collation may take two keys for equal. The version then becomes null, and the database refuses the row.
         string Assignment(RowColumn column)
@@ -68,16 +45,16 @@ internal sealed class RowSql
 
     /// <returns>Null if the rows must pass through <c>SaveChanges</c>.</returns>
     public static RowSql? TryCreate(DbContext db, IEntityType entity) =>
-        (Providers.IsSqlite(db) || Providers.IsPostgres(db)) && !HasSaveHooks(db) && RowColumns.Of(entity) is { } columns
-            ? new(db, entity, columns)
-            : null;
+        Providers.IsSupported(db) && !HasSaveHooks(db) && RowColumns.Of(entity) is { } columns ? new(db, entity, columns) : null;
 
-    /// <returns>How many rows were added or replaced.</returns>
-    public async Task<int> WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    /// <summary>In SQLite, the time to bind a parameter grows with their number.</summary>
+    public static int RowsPerStatement(DbContext db, int columns) => Math.Max(1, (Providers.IsSqlite(db) ? 128 : 1024) / columns);
+
+    /// <summary>Without <paramref name="replaces"/>, a stream that has a row already makes the statement fail.</summary>
+    public async Task WriteAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
     {
         await using var factory = db.Database.GetDbConnection().CreateCommand();
         var prefix = WriteSession.PrefixFor(db);
-        var written = 0;
         foreach (var some in rows.Chunk(_rowsPerStatement))
         {
             var text = new StringBuilder(prefix).Append(_insert);
@@ -91,13 +68,10 @@ internal sealed class RowSql
                 }
             }
 
-            text.Append(existing == ExistingRow.Fails ? "" : _replace);
-            text.Append(existing == ExistingRow.IsReplacedIfDifferent ? _ifDifferent : "");
-            written += await db.Database.ExecuteSqlRawAsync(text.ToString(), values, cancellation);
+            text.Append(replaces ? _replace : "");
+            await db.Database.ExecuteSqlRawAsync(text.ToString(), values, cancellation);
             prefix = "";
         }
-
-        return written;
     }
 
     /// <summary>The application's own code in a save may change or audit the rows, as it could in release 0.8.</summary>

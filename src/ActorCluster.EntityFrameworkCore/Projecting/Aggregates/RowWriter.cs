@@ -1,3 +1,4 @@
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -5,7 +6,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Writes the rows of some streams, in the caller's transaction.</summary>
-internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
+internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql, NewDefaults defaults)
     where T : class
 {
     private const string Savepoint = "actorcluster_rows";
@@ -15,15 +16,15 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
     /// <summary>Whether the rows pass through <c>SaveChanges</c>, and so through the application's code.</summary>
     public bool UsesSaveChanges => sql is null;
 
-    public static RowWriter<T> For(DbContext db) => new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()));
+    public static RowWriter<T> For(DbContext db, NewDefaults defaults) =>
+        new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()), defaults);
 
     /// <summary>Writes all rows, or throws.</summary>
-    /// <returns>How many rows SQL has added or replaced. <c>SaveChanges</c> compares nothing, so it reports none.</returns>
-    public async Task<int> WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    public async Task WriteAsync(DbContext db, List<StreamRow> rows, CancellationToken cancellation)
     {
         var deleted = UsesSaveChanges ? rows : rows.FindAll(row => row.State is null);
         await new AggregateRows<T>(db).DeleteAsync(deleted.ConvertAll(row => row.Key), cancellation);
-        return await StoreAsync(db, rows.FindAll(row => row.State is not null), existing, cancellation);
+        await StoreAsync(db, rows.FindAll(row => row.State is not null), replaces: true, cancellation);
     }
 
     /// <summary>Deletes all old rows first, so that streams can swap the values of a unique index. Then it tries each new row.</summary>
@@ -34,6 +35,11 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
         await table.RequireColumnsAsync(cancellation);
         var present = await table.FindAsync(rows.Select(row => row.Key), cancellation);
         await table.DeleteAsync([.. rows.Select(row => row.Key).Where(present.ContainsKey)], cancellation);
+        if (Providers.IsPostgres(db))
+        {
+            // A deferred constraint would fail only the commit, which cannot tell the row.
+            await db.Database.ExecuteSqlRawAsync("SET CONSTRAINTS ALL IMMEDIATE", cancellation);
+        }
 
         Dictionary<string, Exception> refusals = [];
         await BisectAsync(db, rows.FindAll(row => row.State is not null), refusals, cancellation);
@@ -48,9 +54,9 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
         Exception? refusal = null;
         try
         {
-            await StoreAsync(db, rows, ExistingRow.Fails, cancellation);
+            await StoreAsync(db, rows, replaces: false, cancellation);
         }
-        catch (Exception cause) when (RowFaults.ConcernsRow(cause))
+        catch (Exception cause) when (RowFaults.ConcernsRow(cause, defaults.TakesUnknownErrorsForOutages))
         {
             refusal = cause;
             db.ChangeTracker.Clear();
@@ -69,20 +75,14 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
         }
     }
 
-    private async Task<int> StoreAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    private Task StoreAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
     {
         if (rows.Count == 0)
         {
-            return 0;
+            return Task.CompletedTask;
         }
 
         rows.ForEach(row => _guard.Require(row.State!));
-        if (sql is not null)
-        {
-            return await sql.WriteAsync(db, rows, existing, cancellation);
-        }
-
-        await new AggregateRows<T>(db).InsertBySaveAsync(rows, cancellation);
-        return 0;
+        return sql?.WriteAsync(db, rows, replaces, cancellation) ?? new AggregateRows<T>(db).InsertBySaveAsync(rows, cancellation);
     }
 }

@@ -56,7 +56,8 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
         return WithoutDeleted(load);
     }
 
-    private TableLoad<T> WithoutDeleted(TableLoad<T> load) => load with { Rows = load.Rows.ConvertAll(row => Decide(row, load.Offset)) };
+    /// <summary>Applies <c>DeleteRowWhen</c>.</summary>
+    public TableLoad<T> WithoutDeleted(TableLoad<T> load) => load with { Rows = load.Rows.ConvertAll(row => Decide(row, load.Offset)) };
 
     private LoadedRow<T> Decide(LoadedRow<T> row, long loadedThrough)
     {

@@ -11,9 +11,12 @@ internal sealed class TableBuild(IEntityType entity, string topic)
 {
     private long? _tag;
 
+    /// <summary>Null without <c>HasCodeVersion</c>.</summary>
+    public int? Version => entity[AggregateModel.CodeVersionAnnotation] as int?;
+
     public long TagOf<T>(ValueSerializer values)
         where T : class => _tag ??= Hash(
-        entity[AggregateModel.CodeVersionAnnotation] is int version
+        Version is { } version
             ? [version.ToString(CultureInfo.InvariantCulture)]
             : [$"{typeof(T)}", AggregateType<T>.Instance.CodeFingerprint, values.Fingerprint, TimeZoneInfo.Local.Id]);
 

@@ -37,7 +37,7 @@ internal enum ServiceState
 }
 
 /// <summary>An instance's report without its tables. It travels between nodes as JSON.</summary>
-internal sealed record ReportedInstance(ServiceId Service, string Id, InstanceReport Report);
+internal sealed record ReportedInstance(ServiceId Service, string Id, InstanceReport Report, string? User = null);
 
 /// <param name="Id">The instance.</param>
 /// <param name="Report">Its last report.</param>

@@ -38,6 +38,8 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
         { SilenceTimeoutMs: not (0 or (>= MinSilenceTimeoutMs and <= MaxSilenceTimeoutMs)) } =>
             $"the silence timeout must be 0, or from {MinSilenceTimeoutMs} to {MaxSilenceTimeoutMs} ms",
         { Parts.Length: > MaxParts } or { Tables.Length: > MaxTables } => $"a report may have {MaxParts} parts and {MaxTables} tables",
+        { Versions: { } versions } when versions.Length > MaxVersions || versions.Any(each => each is null) =>
+            $"a report may have {MaxVersions} versions of tables, and none may be null",
         _ when !report.Parts.All(IsValid) =>
             $"a part needs a known kind and cause, a name of up to {MaxNameLength} characters, and a problem of up to {MaxProblemLength}",
         _ => null,
@@ -57,7 +59,7 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
             throw new BadRequestException(problem);
         }
 
-        return new(service, id, report with { Tables = null });
+        return new(service, id, report with { Tables = null }, caller?.Login.User);
     }
 
     private async Task ReportAsync(HttpContext context)
@@ -97,7 +99,8 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
 
         // A node of release 0.9 passes no report on, so beside one an instance may only seem silent.
         var isSure = expired.Length > 0 && await log.IsSupportedAsync(context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new InstanceAccepted([.. taken.Select(table => table.Id)], isSure ? expired : []));
+        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], isSure ? expired : [], board.VersionsBeside(instance));
+        await HttpReplies.WriteAsync(context, accepted);
     }
 
     /// <summary>A table that is left out sends its own report, and then learns why it is refused.</summary>

@@ -53,6 +53,22 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
         }
     }
 
+    /// <summary>Any user can report under any name, so only instances of one user can make each other give up a table.</summary>
+    public TableVersion[] VersionsBeside(ReportedInstance own)
+    {
+        var tables = (own.Report.Versions ?? []).Select(each => each.Table).ToHashSet();
+        lock (_gate)
+        {
+            return tables.Count == 0 ? [] :
+            [
+                .. _instances.Values
+                    .Where(each => each.Instance.Service == own.Service && each.Instance.User == own.User && each.Instance.Id != own.Id)
+                    .Where(each => each.Known is { Reports: true, State: not InstanceState.Stopping })
+                    .SelectMany(each => each.Instance.Report.Versions ?? []).Where(each => tables.Contains(each.Table)).Distinct(),
+            ];
+        }
+    }
+
     /// <summary>A service that has left the registry is retired, so its silent instances go too.</summary>
     public void SetRegistered(IEnumerable<ServiceId> services)
     {
@@ -153,12 +169,13 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
     {
         private const int OverheadBytes = 2048;
         private const int PartOverheadBytes = 200;
+        private const int VersionBytes = 64;
 
         public long AgeMs { get; set; }
 
         public KnownInstance Known => new(Instance.Id, Instance.Report, AgeMs, Silence.HasExpired);
 
-        public long Bytes => OverheadBytes
+        public long Bytes => OverheadBytes + (VersionBytes * (Instance.Report.Versions?.Length ?? 0))
             + Instance.Report.Parts.Sum(part => PartOverheadBytes + (sizeof(char) * (part.Name.Length + (part.Problem?.Length ?? 0))));
     }
 }

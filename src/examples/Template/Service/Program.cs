@@ -29,4 +29,4 @@ app.MapGet("/orders/{id}/changes", (string id, OrderService orders, Cancellation
     TypedResults.ServerSentEvents(orders.WatchAsync(id, stop)));
 app.MapGet("/orders", (uint? minTotal, OrderService orders, CancellationToken stop) => orders.ListAsync(minTotal ?? 0, stop));
 app.MapHealthChecks("/health");
-app.Run();
+return await app.RunOrCheckAsync(args);   // "dotnet Service.dll check" compares this build with production, and starts nothing

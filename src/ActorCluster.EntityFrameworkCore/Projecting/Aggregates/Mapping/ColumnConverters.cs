@@ -22,6 +22,28 @@ internal static class ColumnConverters
             time => new(time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : DateTime.SpecifyKind(time, DateTimeKind.Utc))),
     };
 
+    /// <summary>These hold the same time in UTC, but without a kind.</summary>
+    private static readonly Dictionary<Type, ValueConverter> TimesWithoutZone = new()
+    {
+        [typeof(DateTime)] = new ValueConverter<DateTime, DateTime>(
+            time => DateTime.SpecifyKind(time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time, DateTimeKind.Unspecified), InUtc),
+        [typeof(DateTimeOffset)] = new ValueConverter<DateTimeOffset, DateTime>(
+            time => DateTime.SpecifyKind(time.UtcDateTime, DateTimeKind.Unspecified),
+            time => new(DateTime.SpecifyKind(time, DateTimeKind.Utc))),
+    };
+
+    /// <summary>PostgreSQL's provider refuses a time in UTC for a column that is declared as <c>timestamp</c>.</summary>
+    public static void SuitDeclaredType(IMutableProperty column)
+    {
+        var declared = (column[RelationalAnnotationNames.ColumnType] as string)?.ToLowerInvariant() ?? "";
+        var hasNoZone = declared.StartsWith("timestamp", StringComparison.Ordinal)
+            && !declared.Contains("tz", StringComparison.Ordinal) && !declared.Contains("with ", StringComparison.Ordinal);
+        if (hasNoZone && column.GetValueConverter() is { } converter && converter == ForTime(column.ClrType))
+        {
+            column.SetValueConverter(TimesWithoutZone[converter.ModelClrType]);
+        }
+    }
+
     /// <summary>PostgreSQL's provider accepts only UTC, and SQLite's cannot compare a DateTimeOffset. Null for other types.</summary>
     public static ValueConverter? ForTime(Type type) => Times.GetValueOrDefault(Nullable.GetUnderlyingType(type) ?? type);
 

@@ -65,6 +65,8 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
                 key.Builder.OnDelete(DeleteBehavior.Restrict, fromDataAnnotation: true);
             }
         }
+
+        columns.Cast<IMutableProperty>().ToList().ForEach(ColumnConverters.SuitDeclaredType);
     }
 
     private sealed class Step(Action<IConventionEntityType> run) : IModelFinalizingConvention

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Reflection;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
 using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying.ExpressionNodes;
@@ -113,9 +114,27 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
             ? "give the table AggregateMapping.ComplexTypes"
             : StoredFields.IsScalar(column.ClrType) ? "make it a member of the aggregate itself"
             : "make it a class, a struct, or a List of classes";
+        fix = ConversionOf(column) is { } line ? $"add {line} to OnModelCreating" : fix;
         throw new InvalidOperationException(
             $"{column.DeclaringType.ClrType.Name}.{column.Name} is stored as JSON text, which the database cannot compare or order: "
             + $"{fix}, map the member yourself, or filter after AsEnumerable()");
+    }
+
+    /// <summary>The line that maps a type with a public value and a static factory, such as an ID of Vogen; null for any other.</summary>
+    private static string? ConversionOf(IReadOnlyProperty column)
+    {
+        var type = Plain(column.ClrType);
+        var value = Array.Find(type.GetProperties(), each => each.Name == "Value");
+        var factory = Array.Find(type.GetMethods(BindingFlags.Public | BindingFlags.Static), method => method.ReturnType == type
+            && !method.IsSpecialName && method.GetParameters() is [var only] && only.ParameterType == value?.PropertyType);
+        if (factory is null || column.DeclaringType is not IReadOnlyEntityType entity || !StoredFields.IsScalar(value!.PropertyType))
+        {
+            return null;
+        }
+
+        var read = type == column.ClrType ? "id.Value" : "id!.Value.Value";
+        return $"model.Entity<{entity.ClrType.Name}>().Property(row => row.{column.Name})"
+            + $".HasConversion(id => {read}, value => {type.Name}.{factory.Name}(value));";
     }
 
     private void Check(Expression operand, Use use) => Check(ColumnOf(operand), use);

@@ -1,0 +1,37 @@
+using ActorCluster.Client.Hosting.Checks;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>Lets a pipeline check a build against production before it deploys that build.</summary>
+public static class ActorClusterCheck
+{
+    /// <summary>
+    /// Runs the host, unless the first argument is <c>check</c>. It then only reads: it loads the stored streams, compares the tables' rows
+    /// and replays the running workflows with this build's code, and prints what would break or change. It starts no hosted service,
+    /// handler, activity or node. In both cases, it disposes of the host at the end.
+    /// </summary>
+    /// <param name="host">The built host, of which no service has been resolved yet.</param>
+    /// <param name="args">
+    /// The program's arguments. A check takes <c>--cluster CONNECTION</c>, <c>--sample COUNT</c>, <c>--json FILE</c> and
+    /// <c>--fail-on-change</c>, and settings such as <c>--ConnectionStrings:Orders=...</c>.
+    /// </param>
+    /// <param name="cancellationToken">Stops the host or the check.</param>
+    /// <returns>The exit code: 1 if something would break, 2 if something could not be checked, and otherwise 0.</returns>
+    public static async Task<int> RunOrCheckAsync(this IHost host, string[] args, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        ArgumentNullException.ThrowIfNull(args);
+        if (args is not ["check", .. var options])
+        {
+            await host.RunAsync(cancellationToken).ConfigureAwait(false);
+            return 0;
+        }
+
+        using (host)
+        {
+            return await new CheckCommand(host.Services, Console.Out, Console.Error).RunAsync(options, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+}

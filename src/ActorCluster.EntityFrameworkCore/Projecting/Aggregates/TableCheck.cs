@@ -1,0 +1,111 @@
+using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.EntityFrameworkCore.Tables;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>
+/// Tells which rows a deployment would change, by the table's own <see cref="RowComparison{T}"/>. The running build keeps writing
+/// meanwhile, so a row counts only at the version of its stream, and a missing one only if the table has passed the stream's last event.
+/// </summary>
+internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, string subject)
+    where T : class
+{
+    private readonly StreamCheck<T> _streams = new(run, table.Topic);
+    private readonly StreamLoads<T> _deletion = new(table, mayShareStates: false);
+    private readonly RowComparison<T> _comparison = new();
+    private readonly Tally _changed = new();
+    private readonly Tally _refused = new();
+    private readonly Tally _uncompared = new();
+    private StateGuard _guard = null!;
+    private long _position;
+    private long _count;
+
+    /// <param name="declaresVersion">Whether the table checks its rows only after a change of its declared version or its columns.</param>
+    public async Task RunAsync(bool declaresVersion)
+    {
+        if (await table.Database.ReadIfMigratedAsync(table.ReadProgressAsync, run.Cancellation) is not { } progress)
+        {
+            run.Add(subject, CheckOutcome.Note, "a migration has yet to create the table, which then fills itself");
+            await _streams.RunAsync(compare: null);
+            return;
+        }
+
+        _position = progress.Position;
+        var usesSaveChanges = await table.Database.UseAsync(async db =>
+        {
+            _guard = new(db.TypeOf<T>());
+            await _comparison.SkipUnmigratedAsync(db, run.Cancellation);
+            return RowWriter<T>.For(db, table.Defaults).UsesSaveChanges;
+        });
+        await _streams.RunAsync(CompareAsync);
+
+        // The application's code in a save may be what makes a row differ from its state.
+        var isUnnoticed = declaresVersion && !usesSaveChanges && progress is { Check: null, IsEmptied: false, Parked: 0 }
+            && !table.IsOfOtherBuild(progress);
+        var rows = run.Amount(_count, "rows");
+        var effect = isUnnoticed ? "would stay outdated until you raise HasCodeVersion" : "would change";
+        run.Add(subject, isUnnoticed ? CheckOutcome.Break : CheckOutcome.Change, _changed, $"of {rows} {effect}");
+        run.Add(subject, CheckOutcome.Break, _refused, "rows cannot be stored");
+        run.Add(subject, CheckOutcome.Note, _uncompared, "rows have members that cannot be compared");
+        if (_comparison.Unmigrated.Count > 0)
+        {
+            run.Add(subject, CheckOutcome.Note, $"a migration has yet to add or change {string.Join(", ", _comparison.Unmigrated)}");
+        }
+
+        if (_changed.Count + _refused.Count == 0)
+        {
+            run.Add(subject, CheckOutcome.Ok, $"{rows} stay as they are", _count);
+        }
+    }
+
+    private async Task CompareAsync(TableLoad<T> loaded)
+    {
+        var load = _deletion.WithoutDeleted(loaded);
+        foreach (var (row, _) in load.Rows.Zip(loaded.Rows).Where(each => each.First.Failure != each.Second.Failure))
+        {
+            _refused.Add($"{row.Key}: {row.Failure!.Message}");
+        }
+
+        var compared = await BisectAsync(StreamRow.AllIn(load));
+
+        // A later event or an erasure may have deleted the row since the load.
+        var missing = compared.FindAll(each => each.Match == RowMatch.Missing && each.Expected.Offset <= _position);
+        var again = await _streams.LoadAsync(missing.ConvertAll(each => each.Expected.Key));
+        var added = missing.Where((each, index) => each.Expected.Version == again.Rows[index].Version).ToList();
+        foreach (var each in compared.Where(each => each.Match is RowMatch.Changed or RowMatch.Surplus).Concat(added))
+        {
+            var change = each.Match switch
+            {
+                RowMatch.Missing => "a new row",
+                RowMatch.Surplus => "no row any more",
+                _ => string.Join(", ", each.Changes.Select(member => $"{member.Member} {member.Change}")),
+            };
+            _changed.Add($"{each.Expected.Key}: {change}");
+        }
+
+        compared.FindAll(each => each.Match == RowMatch.Uncompared).ForEach(each => _uncompared.Add(each.Expected.Key));
+        _count += added.Count + compared.Count(each => each.Match is RowMatch.Changed or RowMatch.Surplus or RowMatch.Uncompared)
+            + compared.Count(each => each is { Match: RowMatch.Same, Expected.State: not null });
+    }
+
+    /// <summary>The comparison converts each value as a write does, so it fails for most states that a write would refuse.</summary>
+    private async Task<List<RowDifference>> BisectAsync(List<StreamRow> rows)
+    {
+        try
+        {
+            rows.FindAll(row => row.State is not null).ForEach(row => _guard.Require(row.State!));
+            return rows.Count == 0 ? [] : await table.Database.UseAsync(db => _comparison.CompareAsync(db, rows, run.Cancellation));
+        }
+        catch (Exception cause) when (RowFaults.ConcernsRow(cause, isUnknownOutage: true))
+        {
+            if (rows is [var only])
+            {
+                _refused.Add($"{only.Key}: {cause.GetBaseException().Message}");
+                return [];
+            }
+
+            return [.. await BisectAsync(rows[..(rows.Count / 2)]), .. await BisectAsync(rows[(rows.Count / 2)..])];
+        }
+    }
+}
