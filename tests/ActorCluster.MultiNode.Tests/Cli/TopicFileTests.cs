@@ -46,6 +46,17 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
     }
 
     [Fact]
+    public async Task An_import_warns_of_Newtonsofts_lists_and_an_export_of_delayed_events()
+    {
+        await File.WriteAllTextAsync(File1, """{"data": {"items": {"$type": "System.String[]", "$values": ["tea"]}}}""");
+        Assert.Contains("line 1 has a list as Newtonsoft's", (await RunAsync(0, "import", _topic, File1)).Error);
+        Assert.DoesNotContain("delayed", (await RunAsync(0, "export", _topic)).Error);
+
+        await _client.Topics.PublishLaterAsync(_topic, NewEvent.Of("reminder", "a", 1), TimeSpan.FromDays(1));
+        Assert.Contains("leaves out the delayed events that are not due yet: 1", (await RunAsync(0, "export", _topic)).Error);
+    }
+
+    [Fact]
     public async Task Export_import_and_export_give_the_same_events()
     {
         var headers = new Dictionary<string, string> { ["user"] = "ann \"a\\b\" 😀", ["empty"] = "" };
@@ -214,8 +225,9 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
         var import = await CommandLine.RunAsync(["topic", "import", "t", "-e", importing.Address], First);
         Assert.Contains("an import needs release 0.9", import.Error);
 
+        var topic = ScriptedNode.Json(200, "{}");
         await using var exporting = await ScriptedNode.StartAsync(
-            ScriptedNode.Json(404, """{"error": "there is no route", "code": "not_found"}"""), ScriptedNode.Json(200, "{}"));
+            topic, ScriptedNode.Json(404, """{"error": "there is no route", "code": "not_found"}"""), topic);
         Assert.Contains("an export needs release 0.9", (await CommandLine.RunAsync("topic", "export", "t", "-e", exporting.Address)).Error);
     }
 

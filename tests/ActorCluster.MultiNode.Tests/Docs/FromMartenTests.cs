@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
@@ -72,9 +73,28 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
     [InlineData("Shop.Undone`1[[Shop.Added, Shop, Version=1.0.0.0]], Shop", "Undone`1")]
     public async Task The_query_names_an_event_after_its_own_class(string stored, string type)
     {
-        var expression = Regex.Match(Query, @"'type', ([^\r\n]*),").Groups[1].Value;
+        var expression = Regex.Match(Query, @"(substring[^\r\n]*) end,").Groups[1].Value;
         await ExportAsync(postgres.NewDatabase(), $"select {expression} from (select '{stored}'::text as mt_dotnet_type) e;");
         Assert.Equal(type, (await File.ReadAllTextAsync(Path.Combine(_folder, "orders.jsonl"))).Trim());
+    }
+
+    [TheoryNeeding("postgres")]
+    [InlineData("'Shop.Added, Shop', '{}', '\\x0146'", "binary events: 1, such as in stream o1")]
+    [InlineData("'JasperFx.Events.Compacted`1[[Shop.Order, Shop]], JasperFx.Events', '{}', null", "compacted streams: 1")]
+    [InlineData("""'Shop.Added, Shop', '{"Items":{"$type":"System.String[]","$values":["tea"]}}', null""", "Newtonsoft's $values: 1")]
+    public async Task The_export_refuses_events_that_it_would_misread(string values, string problem)
+    {
+        var run = await RunPsqlAsync(DatabaseWith($"{values}, false"), Query);
+        Assert.True(run.ExitCode != 0 && run.Error.Contains(problem), run.ToString());
+        Assert.Equal("", await File.ReadAllTextAsync(Path.Combine(_folder, "orders.jsonl")));
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_skipped_event_keeps_only_its_version()
+    {
+        await ExportAsync(DatabaseWith("""'Shop.Added, Shop', '{"N":1000000}', null, true"""), Query);
+        var line = JsonElement.Parse(await File.ReadAllTextAsync(Path.Combine(_folder, "orders.jsonl")));
+        Assert.Equal("1 Skipped {}", $"{line.GetProperty("version")} {line.GetProperty("type")} {line.GetProperty("data")}");
     }
 
     private static async Task WriteAsync(DocumentStore marten, Guid[] ids, bool isFirst)
@@ -119,15 +139,35 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
     private string[] ArgumentsOf(string program) =>
         Regex.Match(_guide, $@"^{program} ([^\r\n]*)", RegexOptions.Multiline).Groups[1].Value.Split(' ');
 
+    /// <summary>Marten's tables with one event, which has the given type, data, binary data and mark.</summary>
+    private string DatabaseWith(string values)
+    {
+        var database = postgres.NewDatabase();
+        PostgresServer.Execute(database, $"""
+            create table mt_streams as select 'o1' as id, 'order' as type, 'a' as tenant_id;
+            create table mt_events (
+              mt_dotnet_type text, data jsonb, bdata bytea, is_skipped bool, seq_id bigint default 1, version bigint default 1,
+              id uuid default gen_random_uuid(), stream_id text default 'o1',
+              timestamp timestamptz default now(), tenant_id text default 'a');
+            insert into mt_events values ({values});
+            """);
+        return database;
+    }
+
     private async Task ExportAsync(string database, string query)
+    {
+        var run = await RunPsqlAsync(database, query);
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+
+    private async Task<ToolResult> RunPsqlAsync(string database, string query)
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "export.sql"), query);
         var server = new NpgsqlConnectionStringBuilder(database);
         var address = $"postgresql://{server.Username}@{server.Host}:{server.Port}/{server.Database}";
         var psql = ForeignProgram.Command("psql", ArgumentsOf("psql").Select(word => word == "shop" ? address : word));
         psql.WorkingDirectory = _folder;
-        var run = await Tool.RunAsync(psql);
-        Assert.True(run.ExitCode == 0, run.ToString());
+        return await Tool.RunAsync(psql);
     }
 
     private Task<ToolResult> ImportAsync(ServedNode node) =>

@@ -22,6 +22,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     private long _id;
     private long _read;
     private int _batchBytes;
+    private long? _firstWrappedLine;
 
     private long Digest => BinaryPrimitives.ReadInt64LittleEndian(_hash.GetCurrentHash());
 
@@ -39,6 +40,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
 
             AddToHash(each);
             _pendingFor.UnionWith(each.PendingFor);
+            _firstWrappedLine ??= each.Event.Data.Span.IndexOf("\"$values\":"u8) >= 0 ? each.Line : null;
             if (before is null)
             {
                 _id = Digest;
@@ -109,6 +111,11 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         var after = await CallAsync(new(), cancellation).ConfigureAwait(false);
         var warnings = await new ImportWarnings(calls, topic)
             .FindAsync(_pendingFor, hadLostEvents: before.FirstOffset > 1, cancellation).ConfigureAwait(false);
+        if (_firstWrappedLine is { } line)
+        {
+            warnings.Add($"line {line} has a list as Newtonsoft's \"$values\", which the default JSON options cannot read");
+        }
+
         if (after.LeftOutStreams == 0)
         {
             return new() { Events = _read - before.Events, Warnings = warnings };

@@ -22,7 +22,7 @@ internal static class TopicFileCommands
             .Printing(ImportAsync);
 
     private static TopicsClient TopicsOf(ClusterCalls client) =>
-        new(client.WithRetries() with { IsFatalAtStart = failure => failure.IsUnreachable });
+        new(client.WithRetries() with { IsFatalAtStart = failure => failure.IsUnreachable }) { Warn = (_, text) => Warn([text]) };
 
     private static async Task<int> ExportAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
