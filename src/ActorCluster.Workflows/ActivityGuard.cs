@@ -13,8 +13,8 @@ public sealed record ActivityGuard
     public required TimeSpan Timeout { get; init; }
 
     /// <summary>
-    /// How many attempts in a row must fail on an instance to open its circuit: from 1 to 1000, and 5 by default. A retry does not count
-    /// once other calls have succeeded there since its call first failed.
+    /// How many attempts in a row must fail on an instance to open its circuit: from 1 to 1000, and 5 by default. Up to 50 retries do
+    /// not count if other calls have succeeded there since their calls first failed.
     /// </summary>
     public int MaxFailures { get; init; } = 5;
 

@@ -52,6 +52,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The result of a workflow's commit is always its revision and offsets.</summary>
     public bool IgnoresCommitResults => agreedFormat < LogFormat.Services;
 
+    /// <summary>A workflow instance does not know that it has replaced another.</summary>
+    public bool ForgetsReplacedInstances => agreedFormat < LogFormat.Services;
+
     /// <summary>A failed workflow instance is no problem for an operator.</summary>
     public bool ListsNoFailures => agreedFormat < LogFormat.Services;
 

@@ -71,7 +71,10 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
             await each.ReportAsync(circuit, running);
             await each.Breaker.RestartIfDueAsync();
             var stage = each.Stage;
-            if (stage != circuit.Stage)
+            var nowUnixMs = service.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var keptUntilUnixMs = running == 0 ? each.ProbeKeptUntil(circuit, nowUnixMs) : long.MaxValue;
+            dueUnixMs = Math.Min(dueUnixMs, keptUntilUnixMs);
+            if (stage != circuit.Stage || keptUntilUnixMs <= nowUnixMs)
             {
                 moves.Add(new MoveCircuit(circuit.Worker, circuit.Breaker.Activity, circuit.Since, stage));
             }
@@ -120,6 +123,7 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
         private (long Since, long LastSuccess) _streak;
         private long _reportedFailures;
         private long _judgedProbe;
+        private (long Since, long UntilUnixMs) _keptProbe;
 
         public Breaker Breaker => breaker;
 
@@ -129,6 +133,22 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
             { IsOnTrial: true } => CircuitStage.Probing,
             _ => CircuitStage.Closed,
         };
+
+        /// <summary>Until when a probe waits for an untried call. After that, a retry may take it.</summary>
+        public long ProbeKeptUntil(WorkerCircuit logged, long nowUnixMs)
+        {
+            if (logged is not { Stage: CircuitStage.Probing, AwaitsUntriedCall: true })
+            {
+                return long.MaxValue;
+            }
+
+            if (_keptProbe.Since != logged.Since)
+            {
+                _keptProbe = (logged.Since, nowUnixMs + logged.Breaker.MaxResetAfterMs);
+            }
+
+            return _keptProbe.UntilUnixMs;
+        }
 
         public async Task ReportAsync(WorkerCircuit logged, int running)
         {

@@ -197,6 +197,65 @@ public sealed class ActivityCircuitTests
         Assert.Equal(RejectionReason.Invalid, _rig.Apply(connect).Rejection?.Reason);
     }
 
+    [Fact]
+    public void After_a_fallback_the_probe_waits_for_an_untried_call_until_the_node_gives_it_to_a_retry()
+    {
+        Call("bad");
+        Respond(Failure());
+        Move(CircuitStage.Open);
+        _rig.Turn("bad", Activity(1));
+        Call("invoiced", mayFallBack: true);
+        Move(CircuitStage.Probing);
+        Assert.Empty(_rig.Held(2));
+
+        Move(CircuitStage.Probing);
+
+        Assert.Equal("bad", Assert.Single(_rig.Held(2)).Id);
+    }
+
+    [Fact]
+    public void A_success_excuses_only_so_many_retries_that_fail_in_a_row()
+    {
+        Call("a");
+        Respond(Failure());
+        Call("good");
+        Respond(Result());
+        _rig.Turn("a", [.. Enumerable.Range(1, 55).Select(task => Activity(task))]);
+
+        while (Respond(Failure()) > 0)
+        {
+            Assert.InRange(Circuit().FailuresInRow, 0, 5);
+        }
+
+        Assert.Equal(5, Circuit().FailuresInRow);
+    }
+
+    [Fact]
+    public void A_worker_whose_probe_is_due_gets_the_next_call()
+    {
+        Connect(3);
+        Move(CircuitStage.Probing, worker: 3);
+
+        Call("a");
+
+        Assert.Single(_rig.Held(3));
+    }
+
+    [Fact]
+    public void An_instance_that_repeats_a_failed_one_takes_no_fallback()
+    {
+        Call("a", mayFallBack: true);
+        Respond(Failure());
+        _rig.Turn("a", Failed("Broken", "it broke"));
+        Move(CircuitStage.Open);
+
+        _rig.Start("a");
+        _rig.Restart();
+        _rig.Turn("a", Tagged(0, "step", WorkflowTags.Fallback, "true"));
+
+        Assert.Contains("held by the open breaker", WaitOf("a", WaitDepth.ForOne));
+    }
+
     /// <summary>The second state is loaded from its snapshot all the time, so a rule that depends on memory makes the two differ.</summary>
     [Fact]
     public void Random_operations_break_no_invariant_and_need_nothing_but_the_rows() => Assert.All(

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Circuits;
@@ -65,8 +66,8 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         }
         else
         {
-            var blamesCall = failingSince > 0 && failingSince < before.LastSuccess;
-            gate.Circuit = before.AfterFailure(number, failure, gate.Running, blamesCall);
+            var isSuspect = failingSince > 0 && failingSince < before.LastSuccess;
+            gate.Circuit = before.AfterFailure(number, failure, gate.Running, isSuspect);
         }
 
         Save(worker, gate.Circuit, wakesNode: failure is not null || before.Stage != CircuitStage.Closed);
@@ -84,7 +85,26 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         && work.Firsts.Any(item => !item.IsRetry && IsOf(item, queue.Name) && worker.Matches(QueueName.Of(item)));
 
     /// <summary>The failure of an item that may fall back, if the circuits of all its workers are open; otherwise null.</summary>
-    public WorkflowFailure? RefusalOf(WorkItem item)
+    public WorkflowFailure? Refuse(WorkItem item)
+    {
+        if (RefusalOf(item) is not { } refusal)
+        {
+            return null;
+        }
+
+        foreach (var worker in work.Serving(QueueName.Of(item)))
+        {
+            if (worker.GateOf(item.Kind, item.Name) is { Circuit: { Stage: CircuitStage.Open, AwaitsUntriedCall: false } } gate)
+            {
+                gate.Circuit = gate.Circuit with { AwaitsUntriedCall = true };
+                Save(worker, gate.Circuit, wakesNode: false);
+            }
+        }
+
+        return refusal;
+    }
+
+    private WorkflowFailure? RefusalOf(WorkItem item)
     {
         if (!item.MayFallBack)
         {
@@ -92,7 +112,7 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         }
 
         List<CircuitGate?> gates = [.. work.Serving(QueueName.Of(item)).Select(worker => worker.GateOf(item.Kind, item.Name))];
-        if (gates.Count == 0 || !gates.TrueForAll(gate => gate is { IsOpen: true }))
+        if (gates.Count == 0 || !gates.TrueForAll(IsOpen))
         {
             return null;
         }
@@ -100,6 +120,10 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         // The breaker's last error is another instance's, so it stays out of this one's history.
         var message = $"activity '{item.Name}' was not called, because the breaker '{gates[0]!.Circuit.Breaker.Name}' is open";
         return WorkflowFailure.Permanent(WorkflowFailure.BreakerOpenType, message);
+
+        // Attempts that hang may hold all slots of the limit, and then no probe can begin.
+        bool IsOpen(CircuitGate? gate) => gate is { IsOpen: true }
+            || (gate is { Circuit.Stage: CircuitStage.Probing } && work.Limits.HoldOf(item) == LimitHold.Concurrency);
     }
 
     /// <summary>The oldest first item of a queue that has a <see cref="RefusalOf"/>; null if there is none.</summary>
@@ -123,7 +147,7 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         var count = 0;
         for (; count < RefusalsPerEntry && NextToRefuse() is { } item; count++)
         {
-            fail(item, RefusalOf(item)!);
+            fail(item, Refuse(item)!);
         }
 
         return count;

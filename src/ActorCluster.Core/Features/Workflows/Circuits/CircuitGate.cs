@@ -19,7 +19,7 @@ internal sealed class CircuitGate(WorkerCircuit circuit)
     public bool Admits(QueueName queue) => Circuit.Stage switch
     {
         CircuitStage.Closed => Running < Circuit.Window || (!queue.IsRetry && Running == _retries),
-        CircuitStage.Probing => Running == 0,
+        CircuitStage.Probing => Running == 0 && !(queue.IsRetry && Circuit.AwaitsUntriedCall),
         _ => false,
     };
 

@@ -31,6 +31,9 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
 {
     public const int NoWindow = int.MaxValue;
 
+    /// <summary>After so many failures in a row of calls that had failed before, the dependency has probably failed again.</summary>
+    private const int MaxExcused = 50;
+
     private const int SuccessesPerStep = 10;
 
     /// <summary>Neither a single failure in a quiet time nor a call that always fails takes the window below this.</summary>
@@ -54,6 +57,15 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     /// <summary>The failures that speak against the dependency, since the last success or decision.</summary>
     public long FailuresInRow { get; init; }
 
+    /// <summary>The failures that were blamed on their calls instead, in the same time.</summary>
+    public int ExcusedInRow { get; init; }
+
+    /// <summary>
+    /// Whether a call has fallen back since the circuit last opened. Such calls never wait in a queue, so the probe is kept for the next of
+    /// them. The node ends that by moving the circuit to <see cref="CircuitStage.Probing"/> again.
+    /// </summary>
+    public bool AwaitsUntriedCall { get; init; }
+
     /// <summary>These two are from the same sequence as <see cref="Since"/>.</summary>
     public long LastSuccess { get; init; }
 
@@ -70,8 +82,16 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     public static IEnumerable<WorkerCircuit> All(IStoreReader store) =>
         store.Rows(WorkflowTables.Circuits, [], []).Select(row => FieldCoding.Decode(row.Value, Read));
 
-    public WorkerCircuit MovedTo(CircuitStage stage, long number) =>
-        this with { Stage = stage, Since = number, Window = 1, Credit = 0, FailuresInRow = 0 };
+    public WorkerCircuit MovedTo(CircuitStage stage, long number) => this with
+    {
+        Stage = stage,
+        Since = number,
+        Window = 1,
+        Credit = 0,
+        FailuresInRow = 0,
+        ExcusedInRow = 0,
+        AwaitsUntriedCall = AwaitsUntriedCall && (Stage, stage) is (CircuitStage.Open, CircuitStage.Probing),
+    };
 
     /// <param name="number">Orders the result among the others.</param>
     /// <param name="slots">The worker's own limit. A window as wide as that is removed.</param>
@@ -82,6 +102,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
             Stage = Stage == CircuitStage.Probing ? CircuitStage.ProbeSucceeded : Stage,
             Succeeded = Succeeded + 1,
             FailuresInRow = 0,
+            ExcusedInRow = 0,
             LastSuccess = number,
         };
         if (Window == NoWindow)
@@ -97,9 +118,10 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     /// <param name="number">Orders the result among the others.</param>
     /// <param name="failure">The attempt's failure.</param>
     /// <param name="running">The attempts in flight, including this one.</param>
-    /// <param name="blamesCall">Whether other calls have succeeded since this one first failed.</param>
-    public WorkerCircuit AfterFailure(long number, WorkflowFailure failure, int running, bool blamesCall)
+    /// <param name="isSuspect">Whether other calls have succeeded since this one first failed.</param>
+    public WorkerCircuit AfterFailure(long number, WorkflowFailure failure, int running, bool isSuspect)
     {
+        var blamesCall = isSuspect && ExcusedInRow < MaxExcused;
         var used = Math.Min(Window, Math.Max(running, SmallWindow));
         return this with
         {
@@ -107,6 +129,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
             Window = Math.Max(used - 1, blamesCall ? Math.Min(used, SmallWindow) : 1),
             Failed = Failed + 1,
             FailuresInRow = FailuresInRow + (blamesCall ? 0 : 1),
+            ExcusedInRow = ExcusedInRow + (blamesCall ? 1 : 0),
             LastFailure = number,
             ErrorType = WaitText.Cut(failure.Type, MaxErrorLength),
             ErrorMessage = WaitText.Cut(failure.Message, MaxErrorLength),
@@ -119,7 +142,8 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
         writer.Number(Worker);
         DeclaredBreaker.Write(writer, Breaker);
         writer.Octet((byte)Stage);
-        writer.Numbers(Since, Window, Credit, Succeeded, Failed, FailuresInRow, LastSuccess, LastFailure);
+        writer.Numbers(Since, Window, Credit, Succeeded, Failed, FailuresInRow, ExcusedInRow, LastSuccess, LastFailure);
+        writer.Flag(AwaitsUntriedCall);
         writer.Text(ErrorType);
         writer.Text(ErrorMessage);
         return writer.Written;
@@ -134,8 +158,10 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
         Succeeded = reader.Number(),
         Failed = reader.Number(),
         FailuresInRow = reader.Number(),
+        ExcusedInRow = (int)reader.Number(),
         LastSuccess = reader.Number(),
         LastFailure = reader.Number(),
+        AwaitsUntriedCall = reader.Flag(),
         ErrorType = reader.Text(),
         ErrorMessage = reader.Text(),
     };

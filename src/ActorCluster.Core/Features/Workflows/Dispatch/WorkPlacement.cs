@@ -1,3 +1,4 @@
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -166,6 +167,12 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
         {
             // A worker that fails at once is always the least busy.
             return able.MinBy(worker => worker.GateOf(item.Kind, item.Name)?.Circuit.LastFailure ?? 0)!;
+        }
+
+        // Under a light load, the first worker would get each call, and another's circuit would never close.
+        if (refusals == 0 && Array.Find(able, each => each.GateOf(item.Kind, item.Name)?.Circuit.Stage == CircuitStage.Probing) is { } due)
+        {
+            return due;
         }
 
         return untried ?? (refusals > 0

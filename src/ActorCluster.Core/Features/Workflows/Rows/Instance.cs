@@ -106,6 +106,9 @@ internal sealed class Instance(string id, string name)
     /// <summary>The <see cref="Totals.NextNumber"/> at which its guarded attempts began to fail; 0 after a success.</summary>
     public long FailingSince { get; set; }
 
+    /// <summary>Whether it has replaced an instance with its ID that had not completed, as a restart or a child's retry does.</summary>
+    public bool IsRepeat { get; set; }
+
     public FlowClass Flow { get; set; } = FlowClass.Default;
 
     /// <summary>Whether it was started or rewound, and has not passed its workflow's limit yet.</summary>
@@ -184,6 +187,7 @@ internal sealed class Instance(string id, string name)
             instance.HoldsSlot = reader.Flag();
             instance.Defaults = reader.IsAtEnd ? 0 : (int)reader.Number();
             instance.FailingSince = reader.IsAtEnd ? 0 : reader.Number();
+            instance.IsRepeat = !reader.IsAtEnd && reader.Flag();
         }
 
         return instance;
@@ -238,14 +242,19 @@ internal sealed class Instance(string id, string name)
             writer.Flag(HoldsSlot);
         }
 
-        if (Defaults != 0 || FailingSince != 0)
+        if (Defaults != 0 || FailingSince != 0 || IsRepeat)
         {
             writer.Number(Defaults);
         }
 
-        if (FailingSince != 0)
+        if (FailingSince != 0 || IsRepeat)
         {
             writer.Number(FailingSince);
+        }
+
+        if (IsRepeat)
+        {
+            writer.Flag(true);
         }
 
         return writer.Written;

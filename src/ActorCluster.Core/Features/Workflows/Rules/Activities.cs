@@ -30,7 +30,7 @@ internal class Activities(WorkflowStore workflows)
             return;
         }
 
-        var result = ResultWithoutAttempt(instance, action, turn) ?? (Work.Circuits.RefusalOf(item) is { } open ? Failed(open) : null);
+        var result = ResultWithoutAttempt(instance, action, turn) ?? (Work.Circuits.Refuse(item) is { } open ? Failed(open) : null);
         var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
         {
@@ -220,10 +220,10 @@ internal class Activities(WorkflowStore workflows)
         }
     }
 
-    /// <summary>A rewind removes attempts from the history, so a call that looks new after one may have had its effect.</summary>
+    /// <summary>A rewind removes attempts from the history, and so does a repeat. A call that looks new may have had its effect.</summary>
     private WorkItem WithBreakers(WorkItem item, Instance instance, WorkflowEvent action)
     {
-        var mayFallBack = action.Tag(WorkflowTags.Fallback) != "" && instance.Rewinds == 0;
+        var mayFallBack = action.Tag(WorkflowTags.Fallback) != "" && instance is { Rewinds: 0, IsRepeat: false };
         var isRetry = instance.FailingSince != 0;
         return (mayFallBack || isRetry) && Work.Circuits.Guards(item) ? item with { MayFallBack = mayFallBack, IsRetry = isRetry } : item;
     }

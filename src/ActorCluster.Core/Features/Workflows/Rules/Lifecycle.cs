@@ -14,7 +14,8 @@ internal class Lifecycle(WorkflowStore workflows)
     public bool Start(
         string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended, bool prefersCurrentVersion = false)
     {
-        if (workflows.Instances.Find(id) is { } earlier)
+        var earlier = workflows.Instances.Find(id);
+        if (earlier is not null)
         {
             if (!replaces.Has(earlier.Status))
             {
@@ -31,6 +32,7 @@ internal class Lifecycle(WorkflowStore workflows)
             StartAtUnixMs = start.DueUnixMs,
             Parent = start.Sender,
             Hub = hub,
+            IsRepeat = earlier is { Status: not WorkflowStatus.Completed } && !workflows.Context.Earlier.ForgetsReplacedInstances,
         };
         workflows.Instances.Add(instance);
         instance.TakesCurrentVersion = instance.FollowsWorkersVersions && (prefersCurrentVersion || string.IsNullOrEmpty(start.Version));
