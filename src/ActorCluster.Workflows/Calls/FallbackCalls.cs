@@ -15,7 +15,7 @@ public static class FallbackCalls
     /// An attempt may have had its effect, so after the first one the call waits for the breaker, and never falls back.
     /// </summary>
     /// <remarks>
-    /// It needs a breaker from <see cref="ActivityGuards"/>. An instance that is rewound, or repeats a failed one under its ID, takes no
+    /// It needs a breaker from <see cref="ActivityGuards"/>. An instance that is rewound, or runs again under its ID, takes no
     /// fallback. A restore forgets attempts, so the fallback can then follow a call that had its effect.
     /// </remarks>
     /// <param name="activity">The activity.</param>

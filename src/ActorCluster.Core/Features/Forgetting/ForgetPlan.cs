@@ -28,13 +28,14 @@ internal sealed class ForgetPlan
     /// <param name="topic">The stream's topic.</param>
     /// <param name="key">The stream's key.</param>
     /// <param name="named">Further instances.</param>
-    public ForgetPlan(IStoreReader rows, string topic, string key, IEnumerable<string> named)
+    /// <param name="otherCommits">The commits of the stream's delayed events and dead letters.</param>
+    public ForgetPlan(IStoreReader rows, string topic, string key, IEnumerable<string> named, IEnumerable<long> otherCommits)
     {
         _rows = rows;
         _topic = topic;
         _offsets = [.. KeyIndex.OffsetsIn(rows, topic, key)];
-        var numbers = _offsets.SelectMany(offset => TopicLinks.At(rows, topic, offset)).Select(link => link.Commit).Distinct().Order();
-        _commits = [.. numbers.Select(number => LinkedCommit.Read(rows, number))];
+        var numbers = _offsets.SelectMany(offset => TopicLinks.At(rows, topic, offset)).Select(link => link.Commit).Union(otherCommits);
+        _commits = [.. numbers.Order().Select(number => LinkedCommit.Read(rows, number))];
         var linked = _commits.SelectMany(commit => commit.Parts).OfType<InstancePart>()
             .Where(part => part is { IsPurged: false, Role: not InstanceRole.SagaStarted });
         Instances = WithDescendants(rows, linked.Select(part => part.Id).Concat(named));

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Records;
@@ -32,14 +33,13 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
         return writer.Written;
     }
 
-    public override Rejection? Check(RuleContext context) => new EraseStream(Topic, Key).Check(context)
+    public override Rejection? Check(RuleContext context) => CheckStream(context)
         ?? WorkflowIds.Select(WorkflowNames.CheckId).FirstOrDefault(rejection => rejection is not null)
-        ?? new DeadLetterSearch(context.Get<EventStore>(), Topic, Key).Check()
-        ?? PlanIn(context.Store).Instances.Select(each => RefusalOf(context.Store, each)).FirstOrDefault(each => each is not null);
+        ?? PlanIn(context).Instances.Select(each => RefusalOf(context.Store, each)).FirstOrDefault(each => each is not null);
 
     public override OperationResult Apply(RuleContext context)
     {
-        var plan = PlanIn(context.Store);
+        var plan = PlanIn(context);
         var remains = plan.FindRemains();
         List<string> purged = [.. plan.Instances.Select(each => each.Id)];
         var hadDeadLetters = RemoveAllButEvents(context, Topic, Key, plan.Instances);
@@ -57,7 +57,17 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
         return new StreamForgotten(erased, purged, remains);
     }
 
-    public ForgetPlan PlanIn(IStoreReader rows) => new(rows, Topic, Key, WorkflowIds);
+    public Rejection? CheckStream(RuleContext context) =>
+        new EraseStream(Topic, Key).Check(context) ?? new DeadLetterSearch(context.Get<EventStore>(), Topic, Key).Check();
+
+    /// <summary>The commits of the stream's delayed events and dead letters. Only the topics' memory leads to them.</summary>
+    public List<long> OtherCommitsIn(RuleContext context)
+    {
+        var events = context.Get<EventStore>();
+        var ofDeadLetters = new DeadLetterSearch(events, Topic, Key).Find()
+            .SelectMany(found => found.Offsets.SelectMany(offset => TopicLinks.At(context.Store, found.Topic.Name, offset)));
+        return [.. events.TopicOf(Topic).Delayed.CommitsOf(Key), .. ofDeadLetters.Select(link => link.Commit)];
+    }
 
     /// <summary>The part that a restore repeats beside the erasure. It needs the stream's events.</summary>
     /// <returns>Whether the stream had dead letters.</returns>
@@ -86,6 +96,8 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
         workflows.Flush();
     }
 
+    private ForgetPlan PlanIn(RuleContext context) => new(context.Store, Topic, Key, WorkflowIds, OtherCommitsIn(context));
+
     private static Rejection? RefusalOf(IStoreReader rows, Instance instance) => InstanceRemoval.ObstacleOf(rows, instance) is { } obstacle
         ? new(RejectionReason.Conflict, $"workflow instance '{instance.Id}' of '{instance.Name}' {obstacle}: nothing was forgotten")
         : null;
@@ -96,10 +108,17 @@ internal sealed record StreamForgotten(long ErasedEvents, IReadOnlyList<string> 
 /// <summary>Asks for the workflows whose permission a forgetting needs.</summary>
 internal sealed record ForgottenWorkflowsQuery(ForgetStream Forget) : RuleQuery
 {
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        var others = Forget.CheckStream(context) is null ? Forget.OtherCommitsIn(context) : [];
+        return (new DeferredResult(context.Store, rows => (Read(rows, others), null)), null);
+    }
 
-    private ForgottenWorkflows Read(IStoreReader rows) => new([.. Forget.PlanIn(rows).Instances.Select(each => each.Name).Distinct()]);
+    private ForgottenWorkflows Read(IStoreReader rows, List<long> otherCommits)
+    {
+        var plan = new ForgetPlan(rows, Forget.Topic, Forget.Key, Forget.WorkflowIds, otherCommits);
+        return new([.. plan.Instances.Select(each => each.Name).Distinct()]);
+    }
 }
 
 internal sealed record ForgottenWorkflows(IReadOnlyList<string> Names) : QueryResult;

@@ -30,7 +30,8 @@ internal static class ForgettingLog
         {
             foreach (var key in ErasureLog.IndexedKeysOf(store, topic).Where(key => listed.Has(StreamsOf(topic), key)).ToList())
             {
-                ForgetStream.RemoveAllButEvents(context, topic, key, new ForgetPlan(store, topic, key, named: []).Instances);
+                var plan = new ForgetPlan(store, topic, key, named: [], otherCommits: []);
+                ForgetStream.RemoveAllButEvents(context, topic, key, plan.Instances);
             }
         }
 

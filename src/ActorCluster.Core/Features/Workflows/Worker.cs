@@ -71,12 +71,18 @@ internal sealed record Worker(long Id, string Node)
     /// <summary>The <see cref="Rows.Instance.Defaults"/> of the instances whose first turn it runs.</summary>
     public int Defaults { get; init; }
 
+    /// <summary>How long its service keeps completed workflows; 0 for ever.</summary>
+    public long KeepCompletedMs { get; init; }
+
+    /// <summary>Whether it has fields that only a named service sets.</summary>
+    public bool HasServiceFields => Defaults != 0 || KeepCompletedMs != 0;
+
     public bool IsClosed => GraceEndUnixMs != 0;
 
     public bool TakesWork => !IsClosed && !IsStopping;
 
     /// <summary>The row and the operation end before these fields unless one of them is set.</summary>
-    public bool HasOptionalFields => Hub != "" || NewestVersion is not null || IsStopping || Defaults != 0;
+    public bool HasOptionalFields => Hub != "" || NewestVersion is not null || IsStopping || HasServiceFields;
 
     /// <summary>Reads to the end.</summary>
     public static Worker Read(ref CompactReader reader)
@@ -87,7 +93,7 @@ internal sealed record Worker(long Id, string Node)
             worker = worker with { Hub = reader.Text(), NewestVersion = reader.OptionalText(), IsStopping = reader.Flag() };
         }
 
-        return reader.IsAtEnd ? worker : worker with { Defaults = (int)reader.Number() };
+        return reader.IsAtEnd ? worker : worker with { Defaults = (int)reader.Number(), KeepCompletedMs = reader.Number() };
     }
 
     private static Worker ReadFirstFields(ref CompactReader reader) => new(reader.Number(), reader.Text())
@@ -126,9 +132,9 @@ internal sealed record Worker(long Id, string Node)
             writer.Flag(IsStopping);
         }
 
-        if (Defaults != 0)
+        if (HasServiceFields)
         {
-            writer.Number(Defaults);
+            writer.Numbers(Defaults, KeepCompletedMs);
         }
     }
 }

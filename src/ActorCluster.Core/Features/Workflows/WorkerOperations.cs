@@ -1,4 +1,5 @@
 using ActorCluster.Core.Legacy.Workflows;
+using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rules;
 
@@ -13,6 +14,7 @@ internal sealed record ConnectWorker(Worker Worker) : WorkflowOperation
         {
             workflows.Work.Save(worker with { ConnectedUnixMs = workflows.NowUnixMs });
             workflows.Blocked.Wake();
+            TakeBackRetention(workflows, worker);
             return 1;
         }
 
@@ -21,6 +23,17 @@ internal sealed record ConnectWorker(Worker Worker) : WorkflowOperation
     }
 
     protected override int Change(WorkflowStore workflows) => Register(workflows, Worker);
+
+    /// <summary>A worker of no named service declares nothing, so an earlier build's period would outlive that build.</summary>
+    private static void TakeBackRetention(WorkflowStore workflows, Worker worker)
+    {
+        if (worker.KeepCompletedMs == 0 && KeptWorkflows.Read(workflows.Store).PeriodsMs.Count > 0)
+        {
+            var own = worker.Filters.Where(each => each.Kind == WorkKind.Turn);
+            new KeepWorkflows([.. own.Select(each => new ServedName(NameKind.Workflow, worker.Hub, each.Name))], PeriodMs: 0)
+                .Apply(workflows.Context);
+        }
+    }
 }
 
 /// <summary>A worker's stream has ended. It has not received the leases after <paramref name="LastSentLease"/>.</summary>

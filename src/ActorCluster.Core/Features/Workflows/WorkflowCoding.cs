@@ -70,7 +70,7 @@ internal static class WorkflowCoding
     /// <summary>Operations that an earlier release cannot read have a kind of their own, which waits for the members' agreement.</summary>
     public static int KindOf(WorkflowOperation operation) => operation switch
     {
-        ConnectWorker { Worker.Defaults: not 0 } or ConnectWithLimits { Worker.Defaults: not 0 } => LogKind.WorkerDefaults,
+        ConnectWorker { Worker.HasServiceFields: true } or ConnectWithLimits { Worker.HasServiceFields: true } => LogKind.WorkerDefaults,
         ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,

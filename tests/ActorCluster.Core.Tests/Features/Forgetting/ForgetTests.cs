@@ -48,6 +48,37 @@ public sealed class ForgetTests
         Assert.DoesNotContain(ranges, range => AllRows(_rig).Any(row => row.Contains("bob") && Covers(range, row)));
     }
 
+    [Theory]
+    [InlineData(Secret, "")]
+    [InlineData("another person", "first-child w")]
+    public void It_follows_a_restart_with_the_same_input_and_no_other_use_of_the_ID(string input, string left)
+    {
+        _rig.Commit(new StartWorkflow("w", "flow", Secret), To("people", "ann"));
+        _rig.Turn("w", Child(0, "first-child"), End());
+        _rig.Turn("first-child", End());
+        _rig.NowUnixMs++;
+        _rig.Do(new StartWorkflow("w", "flow", input));
+        _rig.Turn("w", End());
+
+        Forget("ann");
+
+        Assert.Equal(left, InstancesOf(_rig));
+    }
+
+    [Fact]
+    public void It_purges_what_a_delayed_event_s_commit_or_a_dead_letter_s_handler_has_started()
+    {
+        _rig.Must(To("people", "ann"));
+        _rig.Must(new ConfigureGroup("people", "g", new() { MaxAttempts = 1, DeadLetterTopic = "dead" }));
+        _rig.Must(_rig.Take("people", outcome: Settlement.Refuse)!);
+        _rig.Commit(_rig.Take("dead")!, new StartWorkflow("of-dead-letter", "flow", Secret));
+        _rig.Commit(new StartWorkflow("of-delayed", "flow", Secret), To("people", "ann") with { DelayMs = 60_000 });
+        _rig.Turn("of-dead-letter", End());
+        _rig.Turn("of-delayed", End());
+
+        Assert.Equal(["of-dead-letter", "of-delayed"], Forget("ann").PurgedWorkflows.Order());
+    }
+
     [Fact]
     public void An_erasure_purges_no_instance()
     {

@@ -13,7 +13,7 @@ public sealed class RetentionTests
 
     private readonly WorkflowRig _rig = new();
 
-    public RetentionTests() => _rig.Connect();
+    public RetentionTests() => _rig.Do(new ConnectWorker(WorkerOf(1) with { KeepCompletedMs = Minute }));
 
     [Fact]
     public void A_declared_period_takes_only_the_completed_instances_of_its_workflows_also_earlier_ones()
@@ -30,6 +30,39 @@ public sealed class RetentionTests
         Assert.Equal("new other terminated", Pass(Minute));
         Assert.Equal("other terminated", Pass(365 * Day));
         Assert.Equal(long.MaxValue, DueUnixMs(keepEndedMs: 0));
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(90 * Day, true)]
+    public void A_build_that_was_rolled_back_takes_no_instance_with_its_period(long keepCompletedMs, bool wasConnectedBefore)
+    {
+        var other = new ConnectWorker(WorkerOf(2) with { KeepCompletedMs = keepCompletedMs, Filters = [new(WorkKind.Turn, "flow", [])] });
+        Run("a", End());
+        _rig.Do(wasConnectedBefore ? other : new RenewWorkers("n1"));
+        Keep("flow", Day);
+        if (!wasConnectedBefore)
+        {
+            _rig.Do(other);
+            _rig.Do(new ExpireWorker(2, 0));
+        }
+
+        _rig.Restart();
+
+        Assert.Equal("a", Pass(5 * Day));
+    }
+
+    [Fact]
+    public void A_declared_period_keeps_a_parent_as_long_as_its_failed_child()
+    {
+        Keep("flow", Day);
+        Run("parent", Child(0, "child"));
+        _rig.Turn("child", Failed("Broken", "it broke"));
+        _rig.Turn("parent", End());
+
+        Assert.Equal("child parent", Pass(5 * Day));
+        _rig.Do(new PurgeWorkflow("child"));
+        Assert.Equal("", Pass(Day));
     }
 
     [Fact]
@@ -91,6 +124,8 @@ public sealed class RetentionTests
         _rig.Finish("activity", 0, Result());
         _rig.Do(new RaiseWorkflowEvent("grandchild", "go", null));
         _rig.Turn("grandchild", End());
+        Pass(3 * Minute, keepEndedMs);
+        Pass(3 * Minute, keepEndedMs);
         Assert.Equal("", Pass(3 * Minute, keepEndedMs));
     }
 

@@ -97,13 +97,20 @@ internal static class CommitLinks
 
     public static void ForgetWorkflow(IStore store, string id) => Forget(store, id, InstanceRole.Started, InstanceRole.WroteKeys);
 
+    /// <summary>A repeat has the input of the first start, so a forgetting must still find it by that commit.</summary>
+    public static void ForgetAllButFirstStart(IStore store, string id)
+    {
+        var first = Of(store, id, InstanceRole.Started).LastOrDefault()?.Number;
+        Forget(store, id, InstanceRole.Started, InstanceRole.WroteKeys, except: first);
+    }
+
     /// <summary>Commits without events go with the history, or an instance that continues for ever would collect them.</summary>
     public static void ForgetExecution(IStore store, string id) => Forget(store, id, InstanceRole.WroteKeys, InstanceRole.WroteKeys);
 
     public static void ForgetSaga(IStore store, string id) => Forget(store, id, InstanceRole.SagaStarted, InstanceRole.SagaStarted);
 
     /// <summary>Takes an ID out of its commits, so that a later instance with that ID inherits none.</summary>
-    private static void Forget(IStore store, string id, InstanceRole first, InstanceRole last)
+    private static void Forget(IStore store, string id, InstanceRole first, InstanceRole last, long? except = null)
     {
         foreach (var row in store.Rows(LinkTables.Instances, KeyOf(id, first).Span.ToArray(), StoreKey.PrefixEnd(KeyOf(id, last))))
         {
@@ -114,6 +121,11 @@ internal static class CommitLinks
             }
 
             var commit = CommitOf(store, row);
+            if (commit.Number == except)
+            {
+                continue;
+            }
+
             for (var i = 0; i < commit.Parts.Count; i++)
             {
                 if (commit.Parts[i] is InstancePart part && part.Id == id && part.Role >= first && part.Role <= last)

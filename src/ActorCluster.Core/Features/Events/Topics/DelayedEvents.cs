@@ -71,6 +71,10 @@ internal sealed class DelayedEvents(IStore store, string topic)
         return before - Totals.Count;
     }
 
+    /// <summary>The commits that have delayed a key's events.</summary>
+    public IEnumerable<long> CommitsOf(string key) => Rows().Where(row => PublishCoding.Decode(row.Value).Events[0].Key == key)
+        .Select(row => CommitLinks.OfDelayed(store, row.Key)).OfType<long>();
+
     /// <summary>Removes a key's events of one type, or all if the type is empty.</summary>
     /// <returns>How many were removed.</returns>
     public long Cancel(string key, string type)

@@ -106,7 +106,7 @@ internal sealed class Instance(string id, string name)
     /// <summary>The <see cref="Totals.NextNumber"/> at which its guarded attempts began to fail; 0 after a success.</summary>
     public long FailingSince { get; set; }
 
-    /// <summary>Whether it has replaced an instance with its ID that had not completed, as a restart or a child's retry does.</summary>
+    /// <summary>Whether it has replaced an instance with the same ID, workflow and input, as a restart or a child's retry does.</summary>
     public bool IsRepeat { get; set; }
 
     public FlowClass Flow { get; set; } = FlowClass.Default;

@@ -28,15 +28,15 @@ internal static class InstanceRemoval
     /// <summary>The children of all its executions, and its descendants that have not ended. Some may come twice.</summary>
     public static IEnumerable<Instance> Below(IStoreReader rows, Instance parent)
     {
-        if (parent is { HasDescendants: false, ListsAllChildren: true })
+        if (parent is { HasDescendants: false, ListsAllChildren: true, IsRepeat: false })
         {
             return [];
         }
 
-        // The index may still lack old instances. An older child belongs to an earlier instance with this ID.
+        // The index may still lack old instances. An older child belongs to an earlier instance with this ID, unless this repeats it.
         var started = parent.History.Page(rows).Events.Where(each => each.Kind == WorkflowEventKind.ChildStarted);
         var children = ChildrenAmong(rows, parent.Id, InstanceIndex.ChildrenOf(rows, parent.Id).Union(started.Select(each => each.Target!)))
-            .Where(child => child.CreatedUnixMs >= parent.CreatedUnixMs);
+            .Where(child => parent.IsRepeat || child.CreatedUnixMs >= parent.CreatedUnixMs);
         return children.Concat(Descendants.Under(rows, parent.Id).Select(id => WorkflowRows.Instance(rows, id)).OfType<Instance>());
     }
 

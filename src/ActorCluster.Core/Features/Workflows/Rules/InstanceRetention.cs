@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -113,9 +114,7 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
             return 0;
         }
 
-        // A program without the new defaults may fail instances as a matter of course, and rely on the setting to remove them.
-        if (InstanceRemoval.ObstacleOf(Store, instance, countsFailure: instance.Defaults > 0) is not null
-            || InstanceRemoval.Below(Store, instance).Any(child => !child.Status.IsEnded()))
+        if (MustStay(instance, periodMs, isDeclared: rules.DeclaredMsOf(instance, Store) is not null))
         {
             _spared.Add(workflows.NowUnixMs + Math.Clamp(periodMs, MinuteMs, DayMs), id);
             return 0;
@@ -123,6 +122,17 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
 
         return workflows.Lifecycle.Purge(instance.Id, isRecursive: false);
     }
+
+    /// <summary>
+    /// A program without the new defaults may fail instances as a matter of course, and rely on the setting to remove them. A declared
+    /// period spares a parent while any child remains, because a forgetting finds children through it. It also yields to a connected worker
+    /// that wants more, because the build that declared it may have been rolled back.
+    /// </summary>
+    private bool MustStay(Instance instance, long periodMs, bool isDeclared) =>
+        InstanceRemoval.ObstacleOf(Store, instance, countsFailure: instance.Defaults > 0) is not null
+        || InstanceRemoval.Below(Store, instance).Any(child => isDeclared || !child.Status.IsEnded())
+        || (isDeclared && workflows.Work.Serving(QueueName.Of(Inboxes.TurnOf(instance)))
+            .Any(each => each.Worker.KeepCompletedMs == 0 || each.Worker.KeepCompletedMs > periodMs));
 
     /// <summary>Null unless the stored sweeps have followed these rules.</summary>
     private Sweep[]? SweepsUnder(Rules rules)
@@ -163,7 +173,9 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
         public Sweep[] NewSweeps() => [.. Declared.PeriodsMs.Union([KeepEndedMs]).Where(ms => ms > 0).Select(ms => new Sweep(ms))];
 
         /// <summary>0 for ever.</summary>
-        public long PeriodMsOf(Instance instance, IStoreReader rows) =>
-            (instance.Status == WorkflowStatus.Completed ? Declared.PeriodMsOf(rows, instance.Hub, instance.Name) : null) ?? KeepEndedMs;
+        public long PeriodMsOf(Instance instance, IStoreReader rows) => DeclaredMsOf(instance, rows) ?? KeepEndedMs;
+
+        public long? DeclaredMsOf(Instance instance, IStoreReader rows) =>
+            instance.Status == WorkflowStatus.Completed ? Declared.PeriodMsOf(rows, instance.Hub, instance.Name) : null;
     }
 }

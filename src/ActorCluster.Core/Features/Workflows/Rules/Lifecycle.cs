@@ -14,8 +14,8 @@ internal class Lifecycle(WorkflowStore workflows)
     public bool Start(
         string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended, bool prefersCurrentVersion = false)
     {
-        var earlier = workflows.Instances.Find(id);
-        if (earlier is not null)
+        var isRepeat = false;
+        if (workflows.Instances.Find(id) is { } earlier)
         {
             if (!replaces.Has(earlier.Status))
             {
@@ -23,7 +23,9 @@ internal class Lifecycle(WorkflowStore workflows)
             }
 
             Terminate(id, output: null, isRecursive: !earlier.Status.IsEnded());
-            Delete(earlier);
+            isRepeat = !workflows.Context.Earlier.ForgetsReplacedInstances && earlier.Name == start.Name
+                && workflows.Store.Payload(id, PayloadSlot.Start)!.Data == start.Data;
+            Delete(earlier, isRepeat);
         }
 
         var instance = new Instance(id, start.Name!)
@@ -32,7 +34,7 @@ internal class Lifecycle(WorkflowStore workflows)
             StartAtUnixMs = start.DueUnixMs,
             Parent = start.Sender,
             Hub = hub,
-            IsRepeat = earlier is { Status: not WorkflowStatus.Completed } && !workflows.Context.Earlier.ForgetsReplacedInstances,
+            IsRepeat = isRepeat,
         };
         workflows.Instances.Add(instance);
         instance.TakesCurrentVersion = instance.FollowsWorkersVersions && (prefersCurrentVersion || string.IsNullOrEmpty(start.Version));
@@ -231,14 +233,21 @@ internal class Lifecycle(WorkflowStore workflows)
         !workflows.Context.Earlier.ListsNoFailures && end.Tag(WorkflowTags.Ordinary) == ""
         && (WaitFor(failed) is not { } wait || workflows.Instances.Find(wait.Key.Id)?.Status.IsEnded() != false);
 
-    private void Delete(Instance instance)
+    private void Delete(Instance instance, bool isRepeated = false)
     {
         OpenFailures.Remove(workflows.Store, instance);
         workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
         workflows.Descendants.BeforePurge(instance);
         workflows.Index.Remove(instance);
         workflows.Instances.Delete(instance);
-        CommitLinks.ForgetWorkflow(workflows.Store, instance.Id);
+        if (isRepeated)
+        {
+            CommitLinks.ForgetAllButFirstStart(workflows.Store, instance.Id);
+        }
+        else
+        {
+            CommitLinks.ForgetWorkflow(workflows.Store, instance.Id);
+        }
         Erasures.NotePurge(workflows.Context);
     }
 

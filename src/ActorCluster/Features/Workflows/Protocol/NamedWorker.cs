@@ -61,7 +61,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
         var isSupported = await log.IsSupportedAsync(cancellation);
         _admission = new(ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served), isSupported);
-        return isSupported ? worker with { Defaults = identity.Defaults } : worker;
+        return isSupported ? worker with { Defaults = identity.Defaults, KeepCompletedMs = identity.KeepCompletedMs } : worker;
     }
 
     /// <summary>Runs beside the stream, because a frozen worker can block the stream's writes.</summary>
