@@ -104,6 +104,7 @@ public sealed class CheckedShop : IAsyncLifetime
         await Cluster.Topics.PublishAsync("m1", new Mailed("ann"));
         await Workflows.ScheduleNewOrchestrationInstanceAsync("Payment", new StartOrchestrationOptions("payment-1"));
         await Workflows.ScheduleNewOrchestrationInstanceAsync("Shipping", new StartOrchestrationOptions("shipping-1"));
+        await Workflows.ScheduleNewOrchestrationInstanceAsync("Reminder", "tomorrow", new StartOrchestrationOptions("reminder-1"));
         await Workflows.WaitForInstanceStartAsync("payment-1");
         await Workflows.WaitForInstanceStartAsync("shipping-1");
     }

@@ -36,6 +36,12 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             new() { Handler = services => services.AddConsumer<NeedyMailer>("mailer") }, "startup +break .*add HttpClient"),
         ["an activity without its dependency"] = (
             new() { Handler = services => services.AddWorkflows(tasks => tasks.AddActivity<Notify>()) }, "startup +break .*HttpClient"),
+        ["a renamed topic"] = (new Build().With<Moved.Purchase>(2), "Orders +break +rows would be removed.*topic 'order-events' lacks"),
+        ["a projection without its dependency"] = (
+            new() { Projection = services => services.AddDbProjection<ModelDb, NeedyTakings>("sales") }, "sales +break .*HttpClient"),
+        ["an input that a pending instance does not have"] = (
+            new() { Handler = services => services.AddWorkflows(tasks => tasks.AddOrchestratorFunc<int>("Reminder", (_, _) => { })) },
+            @"Reminder +break +1 of 1 .*reminder-1: The JSON value"),
         ["a further topic without a version"] = (
             new() { Projection = services => services.AddDbProjection<ModelDb, WiderSales>("sales") },
             "sales:shop-mail +break +the projection would stop: .*raise its Version"),
@@ -101,7 +107,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
     [Fact]
     public async Task A_sample_is_called_one_in_the_text_and_in_the_JSON()
     {
-        var path = Path.Combine(shop.Folder, "check.json");
+        var path = Path.Combine(shop.Folder, "results", "check.json");
         var (_, output) = await shop.CheckAsync(new Build().With<Renamed.Purchase>(2), ["--sample", "1", "--json", path]);
         Assert.Contains("1 of a sample of 1 streams cannot be loaded", output);
         Assert.Contains("This was only a sample", output);
@@ -142,6 +148,17 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             public static Purchase Create(Placed placed) => new(placed.Amount, IsPaid: false);
 
             public Purchase Apply(Paid paid) => this with { IsPaid = true };
+        }
+    }
+
+    private static class Moved
+    {
+        [Topic("order-events")]
+        public sealed record Placed(int Sum);
+
+        public sealed record Purchase(int Total, bool IsPaid)
+        {
+            public static Purchase Create(Placed placed) => new(placed.Sum, IsPaid: false);
         }
     }
 
@@ -190,6 +207,11 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
     private sealed class Notify(HttpClient http) : TaskActivity<string, string>
     {
         public override Task<string> RunAsync(TaskActivityContext context, string input) => Task.FromResult($"{http.BaseAddress}");
+    }
+
+    private sealed class NeedyTakings(HttpClient http) : Takings
+    {
+        public HttpClient Http => http;
     }
 
     private sealed class WiderSales : Takings, IDbProjection<ModelDb, Mailed>

@@ -69,6 +69,7 @@ public static class ActorClusterClientServices
             return client;
         });
         services.AddSingleton(provider => new ClientJson(options(provider).Json));
+        services.AddSingleton(provider => new ClientSpace(options(provider).Space));
         ClusterHealthCheck.AddTo(services);
         return services.AddHostedService<SettingsCheck>();
     }

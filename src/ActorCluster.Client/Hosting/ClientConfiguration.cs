@@ -64,7 +64,7 @@ internal sealed class ClientConfiguration
     }
 
     /// <exception cref="FormatException">A setting is unknown, missing or invalid. A misspelt CaFile must not turn TLS off.</exception>
-    public ActorClusterClientOptions ToOptions(JsonSerializerOptions? json)
+    public ActorClusterClientOptions ToOptions(JsonSerializerOptions? json, string? defaultSpace = null)
     {
         if (_values.Keys.Except(Names, StringComparer.OrdinalIgnoreCase).ToList() is [_, ..] unknown)
         {
@@ -83,7 +83,7 @@ internal sealed class ClientConfiguration
             User = _values.GetValueOrDefault("User"),
             Password = _values.GetValueOrDefault("Password"),
             TokenFile = _values.GetValueOrDefault("TokenFile"),
-            Space = _values.GetValueOrDefault("Space"),
+            Space = _values.GetValueOrDefault("Space") ?? defaultSpace,
             Json = json,
         };
     }

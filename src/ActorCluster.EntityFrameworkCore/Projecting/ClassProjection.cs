@@ -96,6 +96,16 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     {
         try
         {
+            await Database.UseAsync((db, services) => Task.FromResult(Bind(db, services)));
+        }
+        catch (InvalidOperationException missing)
+        {
+            run.Add(subject, CheckOutcome.Break, $"the projection cannot be made: {missing.Message}");
+            return;
+        }
+
+        try
+        {
             var start = await Database.ReadIfMigratedAsync(FindStartAsync, run.Cancellation) ?? ProjectionProgress.Start;
             await Source.RequireAsync(start, run.Cancellation);
             await EventCheck.RunAsync(run, subject, Topic, start.Position, each => Read?.Invoke(each), isFiltered: false);

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using System.Threading.Channels;
 using ActorCluster.Client.Values.Serialization;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,6 +50,26 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
     {
         var actions = await RunAsync(replay.Request, cancellation).ConfigureAwait(false);
         return _renames.Take() ?? replay.MismatchWith(actions);
+    }
+
+    /// <summary>Runs the first turn of an instance that has had none. Returns null unless its input cannot be read.</summary>
+    public async Task<string?> FindBadInputAsync(P.ExecutionStartedEvent start, CancellationToken cancellation)
+    {
+        var now = Timestamp.FromDateTime(DateTime.UtcNow);
+        var turn = new P.OrchestratorRequest
+        {
+            InstanceId = start.OrchestrationInstance.InstanceId,
+            ExecutionId = start.OrchestrationInstance.ExecutionId,
+            NewEvents =
+            {
+                new P.HistoryEvent { EventId = -1, Timestamp = now, OrchestratorStarted = new() },
+                new P.HistoryEvent { EventId = -1, Timestamp = now, ExecutionStarted = start },
+            },
+            EntityParameters = new() { EntityMessageReorderWindow = new() },
+        };
+        var actions = await RunAsync(turn, cancellation).ConfigureAwait(false);
+        var failure = actions?.Select(each => each.CompleteOrchestration?.FailureDetails).FirstOrDefault(each => each is not null);
+        return _renames.Take() ?? (failure?.ErrorType == typeof(JsonException).FullName ? failure!.ErrorMessage : null);
     }
 
     /// <summary>Returns the actions that the code asks for; null if the worker gives the turn back.</summary>

@@ -73,6 +73,25 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         }
     }
 
+    /// <summary>Before the first turn, a history lacks even its start.</summary>
+    private static async Task<string?> FindBadInputAsync(CheckRun run, ReplayWorker replay, string id)
+    {
+        var path = $"/v1/workflows/{ApiRequest.Escape("workflow", id)}";
+        if (await run.Cluster.Calls.FindAsync(path, run.Cancellation).ConfigureAwait(false) is not { } instance)
+        {
+            return null;
+        }
+
+        var start = new Microsoft.DurableTask.Protobuf.ExecutionStartedEvent
+        {
+            Name = instance.Text("name"),
+            Version = instance.Text("version"),
+            Input = instance.Text("input"),
+            OrchestrationInstance = new() { InstanceId = id, ExecutionId = "check" },
+        };
+        return await replay.FindBadInputAsync(start, run.Cancellation).ConfigureAwait(false);
+    }
+
     private async Task CheckStartAsync(CheckRun run)
     {
         _hasCheckedStart = true;
@@ -100,7 +119,12 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         }
 
         var turns = new HistoryReplay(history);
-        if (turns.HasTurns && await replay.FindMismatchAsync(turns, run.Cancellation).ConfigureAwait(false) is { } mismatch)
+        if (!turns.HasTurns)
+        {
+            return await FindBadInputAsync(run, replay, id).ConfigureAwait(false);
+        }
+
+        if (await replay.FindMismatchAsync(turns, run.Cancellation).ConfigureAwait(false) is { } mismatch)
         {
             return mismatch;
         }

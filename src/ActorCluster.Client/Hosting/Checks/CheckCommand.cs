@@ -29,6 +29,7 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
             var results = _results.Select(each =>
                 new { each.Subject, each.Space, Outcome = Json.WordOf(each.Outcome), each.Message, each.Count, each.Examples });
             var json = JsonSerializer.Serialize(new { exitCode, options.Sample, results }, JsonSerializerOptions.Web);
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
             await File.WriteAllTextAsync(path, json, cancellation).ConfigureAwait(false);
         }
 
@@ -52,7 +53,7 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
         if (embedded is not null || connection is not null)
         {
             var json = embedded is null ? services.GetService<ClientJson>()?.Options : embedded.Json;
-            other = new(settings.ToOptions(json).ToCalls() with { FollowsScope = true });
+            other = new(settings.ToOptions(json, services.GetService<ClientSpace>()?.Name).ToCalls() with { FollowsScope = true });
             services.GetRequiredService<CheckedCluster>().Client = other;
         }
 

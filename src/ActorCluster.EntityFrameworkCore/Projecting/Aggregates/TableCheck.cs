@@ -26,12 +26,19 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
     {
         if (await table.Database.ReadIfMigratedAsync(table.ReadProgressAsync, run.Cancellation) is not { } progress)
         {
-            run.Add(subject, CheckOutcome.Note, "a migration has yet to create the table, which then fills itself");
+            run.Add(subject, CheckOutcome.Note, "no row was compared: a migration has yet to create the table, or the database is wrong");
             await _streams.RunAsync(compare: null);
             return;
         }
 
         _position = progress.Position;
+        if (_position > ((await run.Cluster.Topics.GetAsync(table.Topic, run.Cancellation))?.LastOffset ?? 0))
+        {
+            var cause = $"they are of events that topic '{table.Topic}' lacks. It was renamed, or this is another space or database";
+            run.Add(subject, CheckOutcome.Break, $"rows would be removed, because {cause}");
+            return;
+        }
+
         var usesSaveChanges = await table.Database.UseAsync(async db =>
         {
             _guard = new(db.TypeOf<T>());
