@@ -213,21 +213,27 @@ public sealed class ActivityCircuitTests
         Assert.Equal("bad", Assert.Single(_rig.Held(2)).Id);
     }
 
-    [Fact]
-    public void A_success_excuses_only_so_many_retries_that_fail_in_a_row()
+    [Theory]
+    [InlineData(55, 1, 5)]
+    [InlineData(8, 20, 0)]
+    public void A_success_excuses_the_retries_of_only_so_many_instances(int instances, int retries, int counted)
     {
-        Call("a");
-        Respond(Failure());
-        Call("good");
-        Respond(Result());
-        _rig.Turn("a", [.. Enumerable.Range(1, 55).Select(task => Activity(task))]);
-
-        while (Respond(Failure()) > 0)
+        List<string> ids = [.. Enumerable.Range(0, instances).Select(each => $"bad-{each}")];
+        foreach (var id in ids)
         {
-            Assert.InRange(Circuit().FailuresInRow, 0, 5);
+            Call(id);
+            Respond(Failure());
         }
 
-        Assert.Equal(5, Circuit().FailuresInRow);
+        Call("good");
+        Respond(Result());
+        foreach (var (id, task) in Enumerable.Range(1, retries).SelectMany(task => ids.Select(id => (id, task))))
+        {
+            _rig.Turn(id, Activity(task));
+            Assert.Equal(1, Respond(Failure()));
+        }
+
+        Assert.Equal(counted, Circuit().FailuresInRow);
     }
 
     [Fact]

@@ -50,10 +50,10 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
 
         var number = totals.NextNumber();
         var instance = instances.Find(lease.Key.Id);
-        var failingSince = instance?.FailingSince ?? 0;
-        if (instance is { IsFromFormat7: false } && (failure is null || failingSince == 0))
+        var (failingSince, lastFailure) = (instance?.FailingSince ?? 0, instance?.LastFailure ?? 0);
+        if (instance is { IsFromFormat7: false })
         {
-            instance.FailingSince = failure is null ? 0 : number;
+            (instance.FailingSince, instance.LastFailure) = failure is null ? (0, 0) : (failingSince == 0 ? number : failingSince, number);
         }
 
         if (lease.Number < before.Since)
@@ -67,7 +67,7 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         else
         {
             var isSuspect = failingSince > 0 && failingSince < before.LastSuccess;
-            gate.Circuit = before.AfterFailure(number, failure, gate.Running, isSuspect);
+            gate.Circuit = before.AfterFailure(number, failure, gate.Running, isSuspect, isCounted: lastFailure > before.LastSuccess);
         }
 
         Save(worker, gate.Circuit, wakesNode: failure is not null || before.Stage != CircuitStage.Closed);

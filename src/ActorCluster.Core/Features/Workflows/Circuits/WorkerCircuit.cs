@@ -31,7 +31,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
 {
     public const int NoWindow = int.MaxValue;
 
-    /// <summary>After so many failures in a row of calls that had failed before, the dependency has probably failed again.</summary>
+    /// <summary>Once so many different instances have failed again without a success between, the dependency is probably down.</summary>
     private const int MaxExcused = 50;
 
     private const int SuccessesPerStep = 10;
@@ -57,7 +57,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     /// <summary>The failures that speak against the dependency, since the last success or decision.</summary>
     public long FailuresInRow { get; init; }
 
-    /// <summary>The failures that were blamed on their calls instead, in the same time.</summary>
+    /// <summary>The instances whose failures were blamed on themselves instead, in the same time.</summary>
     public int ExcusedInRow { get; init; }
 
     /// <summary>
@@ -119,7 +119,8 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     /// <param name="failure">The attempt's failure.</param>
     /// <param name="running">The attempts in flight, including this one.</param>
     /// <param name="isSuspect">Whether other calls have succeeded since this one first failed.</param>
-    public WorkerCircuit AfterFailure(long number, WorkflowFailure failure, int running, bool isSuspect)
+    /// <param name="isCounted">Whether its instance has already failed since the last success.</param>
+    public WorkerCircuit AfterFailure(long number, WorkflowFailure failure, int running, bool isSuspect, bool isCounted)
     {
         var blamesCall = isSuspect && ExcusedInRow < MaxExcused;
         var used = Math.Min(Window, Math.Max(running, SmallWindow));
@@ -129,7 +130,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
             Window = Math.Max(used - 1, blamesCall ? Math.Min(used, SmallWindow) : 1),
             Failed = Failed + 1,
             FailuresInRow = FailuresInRow + (blamesCall ? 0 : 1),
-            ExcusedInRow = ExcusedInRow + (blamesCall ? 1 : 0),
+            ExcusedInRow = ExcusedInRow + (blamesCall && !isCounted ? 1 : 0),
             LastFailure = number,
             ErrorType = WaitText.Cut(failure.Type, MaxErrorLength),
             ErrorMessage = WaitText.Cut(failure.Message, MaxErrorLength),

@@ -106,6 +106,9 @@ internal sealed class Instance(string id, string name)
     /// <summary>The <see cref="Totals.NextNumber"/> at which its guarded attempts began to fail; 0 after a success.</summary>
     public long FailingSince { get; set; }
 
+    /// <summary>The number of the latest of those failures. It is stored only with <see cref="FailingSince"/>.</summary>
+    public long LastFailure { get; set; }
+
     /// <summary>Whether it has replaced an instance with the same ID, workflow and input, as a restart or a child's retry does.</summary>
     public bool IsRepeat { get; set; }
 
@@ -187,6 +190,7 @@ internal sealed class Instance(string id, string name)
             instance.HoldsSlot = reader.Flag();
             instance.Defaults = reader.IsAtEnd ? 0 : (int)reader.Number();
             instance.FailingSince = reader.IsAtEnd ? 0 : reader.Number();
+            instance.LastFailure = reader.IsAtEnd ? 0 : reader.Number();
             instance.IsRepeat = !reader.IsAtEnd && reader.Flag();
         }
 
@@ -249,7 +253,7 @@ internal sealed class Instance(string id, string name)
 
         if (FailingSince != 0 || IsRepeat)
         {
-            writer.Number(FailingSince);
+            writer.Numbers(FailingSince, LastFailure);
         }
 
         if (IsRepeat)
