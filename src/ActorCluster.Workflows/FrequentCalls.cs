@@ -72,7 +72,12 @@ internal sealed class FrequentCalls(Failover failover, CancellationToken closed)
             }
             catch (CallFailedException failure) when (failure.GrpcStatus is { } status && Failover.IsFinal(status))
             {
-                Metadata trailers = status.Detail is { } detail ? [new(GrpcException.DetailHeader, detail)] : [];
+                Metadata trailers = [new(FailureCodes.Header, status.ErrorCode)];
+                if (status.Detail is { } detail)
+                {
+                    trailers.Add(GrpcException.DetailHeader, detail);
+                }
+
                 throw new RpcException(new Status((StatusCode)status.Code, status.Message), trailers);
             }
         }

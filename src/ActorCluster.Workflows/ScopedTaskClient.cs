@@ -1,5 +1,6 @@
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Failures;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -62,9 +63,13 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
         CancellationToken cancellation = default) =>
         _inner.ListInstanceIdsAsync(runtimeStatus, completedTimeFrom, completedTimeTo, pageSize, lastInstanceKey, cancellation);
 
-    public override Task<PurgeResult> PurgeInstanceAsync(
-        string instanceId, PurgeInstanceOptions? options = null, CancellationToken cancellation = default) =>
-        _inner.PurgeInstanceAsync(instanceId, options, cancellation);
+    public override async Task<PurgeResult> PurgeInstanceAsync(
+        string instanceId, PurgeInstanceOptions? options = null, CancellationToken cancellation = default)
+    {
+        var purging = _inner.PurgeInstanceAsync(instanceId, options, cancellation);
+        await ClientFailures.KeepConflictAsync(purging).ConfigureAwait(false);
+        return await purging.ConfigureAwait(false);
+    }
 
     public override Task<PurgeResult> PurgeAllInstancesAsync(
         PurgeInstancesFilter filter, PurgeInstanceOptions? options = null, CancellationToken cancellation = default) =>
@@ -75,7 +80,7 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
         _inner.RestartAsync(instanceId, restartWithNewInstanceId, cancellation);
 
     public override Task RewindInstanceAsync(string instanceId, string reason, CancellationToken cancellation = default) =>
-        _inner.RewindInstanceAsync(instanceId, reason, cancellation);
+        ClientFailures.KeepConflictAsync(_inner.RewindInstanceAsync(instanceId, reason, cancellation));
 
     public override Task<IList<HistoryEvent>> GetOrchestrationHistoryAsync(string instanceId, CancellationToken cancellation = default) =>
         _inner.GetOrchestrationHistoryAsync(instanceId, cancellation);

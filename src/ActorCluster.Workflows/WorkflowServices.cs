@@ -183,6 +183,7 @@ public static class WorkflowServices
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
         services.TryAddSingleton<ClusterChannel>();
+        services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();
         client.BuildTarget = typeof(ScopedTaskClient);
         services.AddOptions<GrpcDurableTaskClientOptions>(client.Name)

@@ -75,7 +75,7 @@ internal sealed class ClientConfiguration
         {
             Endpoints = _values.GetValueOrDefault("Endpoints") ?? throw new FormatException(
                 $"the client has no endpoints: pass them to AddActorClusterClient, or set ConnectionStrings:{ConnectionName}"),
-            RetryFor = _values.GetValueOrDefault("RetryFor") is { } time ? ParseTime(time) : null,
+            RetryFor = _values.GetValueOrDefault("RetryFor") is { } time ? ParseTime("RetryFor", time) : null,
             FollowLeader = _values.GetValueOrDefault("FollowLeader") is not { } follows || ParseFollowLeader(follows),
             CaFile = _values.GetValueOrDefault("CaFile"),
             CertFile = _values.GetValueOrDefault("CertFile"),
@@ -88,12 +88,12 @@ internal sealed class ClientConfiguration
         };
     }
 
-    private static bool ParseFollowLeader(string text) =>
-        bool.TryParse(text, out var follows) ? follows : throw new FormatException($"FollowLeader is '{text}'; write true or false");
-
     /// <summary>.NET alone would read "30" as thirty days.</summary>
-    private static TimeSpan ParseTime(string text) =>
+    public static TimeSpan ParseTime(string name, string text) =>
         text.Split(':').Length == 3 && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time)
             ? time
-            : throw new FormatException($"RetryFor is '{text}'; write it as hours:minutes:seconds, such as 00:00:30");
+            : throw new FormatException($"{name} is '{text}'; write it as hours:minutes:seconds, such as 00:00:30");
+
+    private static bool ParseFollowLeader(string text) =>
+        bool.TryParse(text, out var follows) ? follows : throw new FormatException($"FollowLeader is '{text}'; write true or false");
 }

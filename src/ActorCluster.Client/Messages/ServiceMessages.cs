@@ -8,6 +8,7 @@ internal enum PartKind
     Outbox,
     Inbox,
     Spaces,
+    Schedule,
 }
 
 /// <summary>Why a part of an instance has a problem, from the mildest cause on. It quotes no data, so any caller may see it.</summary>

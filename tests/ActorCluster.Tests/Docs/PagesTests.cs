@@ -49,7 +49,7 @@ public sealed class PagesTests
             {
                 NodeSettings.Read(HoconFile.Parse($"{Member}\n{example.Code}"), new NodeId("n1"));
             }
-            catch (SettingsException refusal) when (example.Tag == "tls.conf")
+            catch (SettingsException refusal) when (example.Code.Contains("cert-file", StringComparison.Ordinal))
             {
                 // The reader creates the certificates, so only they may be missing.
                 Assert.All(refusal.Errors, error => Assert.Contains(".pem cannot be read", error.Rule, StringComparison.Ordinal));

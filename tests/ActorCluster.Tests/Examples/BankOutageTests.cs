@@ -263,8 +263,8 @@ public sealed class BankOutageTests : IAsyncLifetime
     {
         await AdvanceUntilAsync("all are charged", () => _bank.Charges.Count == _orders);
         await using var scope = _host.Services.CreateAsyncScope();
-        var orders = scope.ServiceProvider.GetRequiredService<Template::OrderService>();
-        await Eventually.HoldsAsync("all are paid", async () => (await orders.ListAsync()).Count(each => each.Status == "paid") == _orders);
+        var orders = scope.ServiceProvider.GetRequiredService<Template::OrderDb>().Orders;
+        await Eventually.HoldsAsync("all are paid", () => orders.Count(each => each.Status == "paid") == _orders);
     }
 
     private async Task AdvanceUntilAsync(string what, Func<bool> holds)

@@ -170,7 +170,16 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
         response.EnsureSuccessStatusCode();
     }
 
-    private async Task<List<Row>> ListAsync(string url) => (await _http.GetFromJsonAsync<List<Row>>($"{url}/orders"))!;
+    private async Task<List<Row>> ListAsync(string url)
+    {
+        List<Row> all = [];
+        while (await _http.GetFromJsonAsync<List<Row>>($"{url}/orders?after={all.LastOrDefault()?.Id}") is [_, ..] page)
+        {
+            all.AddRange(page);
+        }
+
+        return all;
+    }
 
     private async Task AssertRowsAsync(string url)
     {

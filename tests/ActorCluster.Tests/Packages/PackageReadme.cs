@@ -70,16 +70,23 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         await Eventually.HoldsAsync("the order is paid", async () => (await http.GetStringAsync($"{url}/orders")).Contains("\"paid\""));
     }
 
+    /// <summary>Installs the packed template, and returns the folder of a new solution.</summary>
+    public static async Task<string> CreateServiceAsync(PackedClone packed, string name)
+    {
+        // The account's own templates stay as they are.
+        string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, $"templates-{name}")];
+        var package = Path.Combine(packed.Packages, $"{Templates}.*.nupkg");
+        var folder = packed.CreateProjectFolder(name);
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
+        return folder;
+    }
+
     private static string[] FreeAddresses(int count) => [.. LocalCluster.FreePorts(count).Select(port => $"127.0.0.1:{port}")];
 
     private static async Task RunTemplateAsync(PackedClone packed)
     {
-        // The account's own templates stay as they are.
-        string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, "templates")];
-        var package = Path.Combine(packed.Packages, $"{Templates}.*.nupkg");
-        var folder = packed.CreateProjectFolder("shop");
-        await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
-        await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
+        var folder = await CreateServiceAsync(packed, "shop");
         await RunServiceAsync(folder);
         Assert.True(Directory.Exists(Path.Combine(folder, "Service", "node-data", "n1")));
         await RefuseChangingWorkflowAsync(Path.Combine(folder, "Service"));

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Services;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Hosting;
@@ -41,7 +42,8 @@ public static class ActorClusterServiceDeclaration
         configure?.Invoke(options);
         options.Validate();
         var rules = new NewDefaults(defaults);
-        services.AddSingleton(rules).AddSingleton(_ => new ServiceIdentity(name, rules, options));
+        services.AddSingleton(rules);
+        services.AddSingleton(host => new ServiceIdentity(name, rules, options.With(host.GetService<IConfiguration>())));
         services.AddSingleton(_ => new ServiceClaims(new(name, [.. options.Agreements])));
         Handover.AddTo(services);
         services.AddSingleton<InstanceReporter>().AddSingleton<ServiceInstance>();

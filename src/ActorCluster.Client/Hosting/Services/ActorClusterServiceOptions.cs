@@ -1,5 +1,7 @@
 using System.Reflection;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Messages;
+using Microsoft.Extensions.Configuration;
 
 namespace ActorCluster.Hosting;
 
@@ -18,7 +20,7 @@ public sealed class ActorClusterServiceOptions
 
     /// <summary>
     /// How long a stopping instance is unready but still takes requests, so that a load balancer can notice; zero by default. It counts
-    /// toward the host's <c>ShutdownTimeout</c>.
+    /// toward the host's <c>ShutdownTimeout</c>. The host's setting <c>ActorClusterService:UnreadyDelay</c> overrides it.
     /// </summary>
     public TimeSpan UnreadyDelay { get; set; }
 
@@ -68,6 +70,24 @@ public sealed class ActorClusterServiceOptions
         {
             throw new ArgumentOutOfRangeException(nameof(KeepCompletedWorkflows), KeepCompletedWorkflows, "give a minute to 100 years");
         }
+    }
+
+    /// <summary>Takes the setting that depends on the platform, and not on the code.</summary>
+    /// <exception cref="FormatException">A setting is unknown or invalid.</exception>
+    internal ActorClusterServiceOptions With(IConfiguration? host)
+    {
+        foreach (var setting in host?.GetSection("ActorClusterService").GetChildren() ?? [])
+        {
+            if (!setting.Key.Equals(nameof(UnreadyDelay), StringComparison.OrdinalIgnoreCase))
+            {
+                throw new FormatException($"the setting {setting.Path} is unknown; known is {nameof(UnreadyDelay)}");
+            }
+
+            UnreadyDelay = ClientConfiguration.ParseTime(setting.Path, setting.Value ?? "");
+        }
+
+        Validate();
+        return this;
     }
 
     private ActorClusterServiceOptions Agree(string service, bool isTakeover, string[] names)

@@ -1,5 +1,6 @@
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Design;
 
 public class OrderDb(DbContextOptions<OrderDb> options) : DbContext(options)
 {
@@ -12,7 +13,14 @@ public class OrderDb(DbContextOptions<OrderDb> options) : DbContext(options)
     }
 }
 
-/// <summary>Until you use migrations, delete the database after a change of the model. The events fill it again.</summary>
+/// <summary>Makes "dotnet ef" write the migrations for PostgreSQL, whatever the service's settings are.</summary>
+public class MigrationsFactory : IDesignTimeDbContextFactory<OrderDb>
+{
+    public OrderDb CreateDbContext(string[] args) =>
+        new(new DbContextOptionsBuilder<OrderDb>().UseNpgsql().UseAggregateTables().Options);
+}
+
+/// <summary>SQLite has no migrations here: delete its file after a change of the model. The events fill it again.</summary>
 public class CreateDatabase(IServiceScopeFactory scopes) : IHostedService
 {
     public async Task StartAsync(CancellationToken stop)

@@ -41,9 +41,12 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
         }
     }
 
-    public async Task<List<Order>> ListAsync(uint minTotal = 0, CancellationToken stop = default)
+    /// <summary>A page of at most 100 orders. The ID of its last one leads to the next page, until that is empty.</summary>
+    public async Task<List<Order>> ListAsync(uint minTotal = 0, string after = "", CancellationToken stop = default)
     {
         await tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated, stop);   // earlier writes; rows being repaired may be old
-        return await db.Orders.AsNoTracking().Where(order => order.Total >= minTotal).OrderBy(order => order.Id).ToListAsync(stop);
+        return await db.Orders.AsNoTracking()
+            .Where(order => order.Total >= minTotal && order.Id.CompareTo(after) > 0)
+            .OrderBy(order => order.Id).Take(100).ToListAsync(stop);
     }
 }

@@ -1,13 +1,24 @@
 using ActorCluster.Hosting;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddActorCluster();   // an embedded cluster of one; or AddActorClusterClient("n1:2379,n2:2379,n3:2379")
-builder.Services.AddOrders(builder.Configuration.GetConnectionString("Orders") ?? "Data Source=orders.db");
+var postgres = builder.Configuration.GetConnectionString("Postgres");
+if (builder.Configuration.GetConnectionString("ActorCluster") is null && postgres is null)
+{
+    builder.Services.AddActorCluster();   // an embedded cluster of one
+}
+else
+{
+    builder.Services.AddActorClusterClient();   // needs "ActorCluster": instances that share a database must share a cluster
+}
+
+var sqlite = builder.Configuration.GetConnectionString("Orders") ?? "Data Source=orders.db";
+builder.Services.AddOrders(postgres ?? sqlite, isPostgres: postgres is not null);
 
 var app = builder.Build();
+app.UseActorClusterErrors();   // an outage becomes 503 with problem details
 app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
 {
-    if (id.Length > 100 || id.Any(char.IsControl))
+    if (!IsId(id))
     {
         return Results.BadRequest("an order's ID has at most 100 characters, and no control characters");
     }
@@ -27,6 +38,9 @@ app.MapDelete("/orders/{id}", async (string id, OrderService orders) => await or
 });
 app.MapGet("/orders/{id}/changes", (string id, OrderService orders, CancellationToken stop) =>
     TypedResults.ServerSentEvents(orders.WatchAsync(id, stop)));
-app.MapGet("/orders", (uint? minTotal, OrderService orders, CancellationToken stop) => orders.ListAsync(minTotal ?? 0, stop));
+app.MapGet("/orders", async (OrderService orders, CancellationToken stop, uint minTotal = 0, string after = "") =>
+    IsId(after) ? Results.Ok(await orders.ListAsync(minTotal, after, stop)) : Results.BadRequest("'after' is no order's ID"));
 app.MapHealthChecks("/health");
 return await app.RunOrCheckAsync(args);   // "dotnet Service.dll check" compares this build with production, and starts nothing
+
+static bool IsId(string text) => text.Length <= 100 && !text.Any(char.IsControl);

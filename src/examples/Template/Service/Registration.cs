@@ -9,7 +9,7 @@ public static class Registration
     /// <summary>After five failures or timeouts in a row, an instance's circuit breaker opens, and only probes reach the bank.</summary>
     private static readonly ActivityGuard BankGuard = new() { Timeout = TimeSpan.FromSeconds(10) };
 
-    public static void AddOrders(this IServiceCollection services, string connectionString)
+    public static void AddOrders(this IServiceCollection services, string connectionString, bool isPostgres = false)
     {
         services.AddActorClusterService("orders", ReleaseDefaults.V0_10,   // owns the names below, and reports how it does
             service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30));
@@ -17,7 +17,15 @@ public static class Registration
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
         services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
             .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);
-        services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
+        if (isPostgres)
+        {
+            services.AddDbContextPool<OrderDb>(db => db.UseNpgsql(connectionString));   // your migrations create the tables
+        }
+        else
+        {
+            services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
+        }
+
         services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();
     }

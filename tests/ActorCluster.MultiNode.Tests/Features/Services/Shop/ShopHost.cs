@@ -38,14 +38,24 @@ internal static class ShopHost
         await using var app = builder.Build();
         app.MapPost("/orders/{id}", async (string id, OrderService orders) =>
             await orders.PlaceAsync(id, new("tea", 5)) ? Results.Ok() : Results.Conflict());
-        app.MapGet("/paid", async (OrderService orders, CancellationToken stop) =>
-            (await orders.ListAsync(stop: stop)).Where(order => order.Status == "paid").Select(order => order.Id));
+        app.MapGet("/paid", ListPaidAsync);
         app.MapPost("/bank/hold/{prefix}", bank.Hold);
         app.MapPost("/bank/release", bank.Release);
         app.MapGet("/bank/held", () => bank.Held);
         await app.StartAsync();
         await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
         return 0;
+    }
+
+    private static async Task<IEnumerable<string>> ListPaidAsync(OrderService orders, CancellationToken stop)
+    {
+        List<Template::Order> all = [];
+        while (await orders.ListAsync(after: all.LastOrDefault()?.Id ?? "", stop: stop) is [_, ..] page)
+        {
+            all.AddRange(page);
+        }
+
+        return all.Where(order => order.Status == "paid").Select(order => order.Id);
     }
 
     private sealed class SlowBank : Template::Bank

@@ -1,0 +1,40 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Schedules;
+using ActorCluster.Client.Hosting.Services;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>Registers schedules with a host, with an embedded node or a remote cluster.</summary>
+public static class ActorClusterScheduleServices
+{
+    /// <summary>The name of the health check that is degraded while the cluster lacks a registered schedule, or has another one.</summary>
+    public const string HealthCheck = "actorcluster-schedules";
+
+    /// <summary>
+    /// Puts a schedule into the client's own space when the host starts, and again if it disappears. Each occurrence fires once, however
+    /// many instances run. An invalid definition fails the start. An unreachable cluster does not: the host keeps trying.
+    /// </summary>
+    /// <param name="services">The host's services, which must also provide an <see cref="IActorCluster"/>.</param>
+    /// <param name="name">The schedule's name, which no other service may use.</param>
+    /// <param name="definition">What it does, and when. The instance that starts last decides.</param>
+    /// <exception cref="InvalidOperationException">The host already has a schedule with this name.</exception>
+    public static IServiceCollection AddSchedule(this IServiceCollection services, string name, ScheduleDefinition definition)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentNullException.ThrowIfNull(definition);
+        var others = services.Where(service => service.ServiceType == typeof(RegisteredSchedule));
+        if (others.Any(other => ((RegisteredSchedule)other.ImplementationInstance!).Name == name))
+        {
+            throw new InvalidOperationException($"schedule '{name}' is registered twice");
+        }
+
+        if (Handover.TryAdd<HostedSchedules>(services))
+        {
+            services.AddHealthChecks().AddCheck<HostedSchedules>(HealthCheck, HealthStatus.Degraded);
+        }
+
+        return services.AddSingleton(new RegisteredSchedule(name, definition));
+    }
+}
