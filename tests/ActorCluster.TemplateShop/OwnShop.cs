@@ -2,6 +2,7 @@ using System.Data.Common;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using Microsoft.Data.Sqlite;
+using Microsoft.DurableTask.Worker;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -92,6 +93,14 @@ internal sealed class OwnShop : IShop
         if (HandlerConcurrency.Registered is null)
         {
             throw new InvalidOperationException($"the template has registered no consumer through {nameof(HandlerConcurrency)}");
+        }
+
+#if !BASELINE
+        services.AddSingleton(SlowBank.With(settings.BankLatency));
+#endif
+        if (settings.Charges is { } charges)
+        {
+            services.Configure<DurableTaskWorkerOptions>(worker => worker.Concurrency.MaximumConcurrentActivityWorkItems = charges);
         }
 
         if (settings.Postgres is { } postgres)

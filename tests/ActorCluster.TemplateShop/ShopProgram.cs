@@ -8,7 +8,14 @@ namespace ActorCluster.TemplateShop;
 /// <param name="OrdersPerBurst">How many orders the callers place before they wait for the rows.</param>
 /// <param name="Endpoints">Null for an embedded node.</param>
 /// <param name="Postgres">The table's connection string; null for SQLite.</param>
-internal sealed record ShopSettings(int? Handlers, int OrdersPerBurst, string? Endpoints = null, string? Postgres = null);
+internal sealed record ShopSettings(int? Handlers, int OrdersPerBurst, string? Endpoints = null, string? Postgres = null)
+{
+    /// <summary>The time that each charge takes.</summary>
+    public TimeSpan BankLatency { get; init; }
+
+    /// <summary>How many charges may run at once; null for the default.</summary>
+    public int? Charges { get; init; }
+}
 
 /// <summary>Serves an <see cref="IOrderLoad"/> to the parent process: one line of output for each line of input, until that ends.</summary>
 internal static class ShopProgram

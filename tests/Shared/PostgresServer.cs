@@ -41,6 +41,23 @@ public sealed class PostgresServer : IDisposable
         return ConnectionString(name);
     }
 
+    /// <summary>Starts a copy of this running server, which streams its log under a name. The caller disposes of it.</summary>
+    public PostgresServer StartStandby(string name)
+    {
+        var standby = new PostgresServer { port = FreePort() };
+        using var copy = StartShell(
+            $"\"{Binaries}/pg_basebackup\" -D '{standby.directory}' -d 'host=127.0.0.1 port={port} user=akka application_name={name}' " +
+            $"--write-recovery-conf --checkpoint=fast > '{standby.directory}.log' 2>&1");
+        copy.WaitForExit();
+        if (copy.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"pg_basebackup failed: {standby.ReadLog()}");
+        }
+
+        standby.Start();
+        return standby;
+    }
+
     /// <summary>Starts the server, and waits until it takes connections.</summary>
     public void Start()
     {

@@ -26,12 +26,12 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
 
     public Bank Bank => host.Services.GetRequiredService<Bank>();
 
-    public static async Task<IShop> StartAsync(int? handlers, string postgres, ProjectionLifecycle lifecycle)
+    public static async Task<IShop> StartAsync(ShopSettings settings, string postgres, ProjectionLifecycle lifecycle)
     {
         var commits = new CommitNotices();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        builder.Services.AddSingleton<Bank>();
+        builder.Services.AddSingleton(SlowBank.With(settings.BankLatency));
         var marten = builder.Services.AddMarten(options => Configure(options, postgres, lifecycle, new(commits)))
             .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
         if (lifecycle == ProjectionLifecycle.Async)
@@ -46,8 +46,8 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
                 .IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PaymentSaga)).IncludeType(typeof(ChargeOrderHandler));
             options.Durability.Mode = DurabilityMode.Solo;
             options.Policies.AutoApplyTransactions();
-            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(handlers ?? ParallelSteps);
-            options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
+            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(settings.Handlers ?? ParallelSteps);
+            options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(settings.Charges ?? ParallelSteps);
             options.LocalQueueFor<OrderCharged>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
         });
         var host = builder.Build();

@@ -12,11 +12,13 @@ namespace ActorCluster.Benchmarks.Orders;
 internal static class OrdersCommand
 {
     private const string Peer = "marten";
+    private const string QuorumPeer = "marten-quorum";
     private const string Baseline = "baseline";
 
     private static readonly Option<string[]> Only = new("--only")
     {
-        Description = "embedded: with SQLite; server: node processes and PostgreSQL; marten: an inline projection",
+        Description = "embedded: with SQLite; server: node processes and PostgreSQL; marten: an inline projection; "
+            + "marten-quorum: the same with two synchronous standbys",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => ["embedded", Peer],
     };
@@ -37,6 +39,12 @@ internal static class OrdersCommand
         Description = "Concurrent handlers that start payments; by default each template's own setting, and 64 for Marten",
     };
 
+    private static readonly Option<int?> Charges = new("--charges")
+    {
+        Description = "Concurrent calls of the bank; by default the worker's own limit, and 64 for Marten",
+    };
+
+    private static readonly Option<int> BankMs = Number("--bank-ms", "Milliseconds that the bank takes for a charge", 0);
     private static readonly Option<int> Callers = Number("--callers", "Concurrent commands", 64);
     private static readonly Option<int> Burst = Number("--burst", "Orders that the callers place before they wait for the rows", 2000);
     private static readonly Option<int> Nodes = Number("--nodes", "Node processes of 'server'", 1);
@@ -46,14 +54,20 @@ internal static class OrdersCommand
 
     public static Command Create()
     {
-        Only.AcceptOnlyFromAmong("embedded", "server", Peer, "marten-async");
+        Only.AcceptOnlyFromAmong("embedded", "server", Peer, QuorumPeer, "marten-async");
         var command = new Command("orders", "Measures orders from a command to a queryable row, beside Marten with Wolverine")
         {
-            Only, BaselinePackages, Handlers, Callers, Burst, Nodes, Rounds, Seconds, WarmUp, Npgsql,
+            Only, BaselinePackages, Handlers, Charges, BankMs, Callers, Burst, Nodes, Rounds, Seconds, WarmUp, Npgsql,
         };
         command.SetAction(async (parsed, _) =>
         {
+            if (parsed.GetValue(BankMs) > 0 && parsed.GetValue(BaselinePackages) is not null)
+            {
+                throw new ArgumentException("a baseline has no slow bank");
+            }
+
             using var server = new PostgresServer();
+            using var quorum = parsed.GetValue(Only)!.Contains(QuorumPeer) ? new PostgresQuorum() : null;
             await using var nodes = parsed.GetValue(Only)!.Contains("server") ? new OwnBroker(version: null, parsed.GetValue(Nodes)) : null;
             await (nodes?.StartAsync() ?? Task.CompletedTask);
             OrderedDictionary<string, IOrderLoad> shops = [];
@@ -61,10 +75,10 @@ internal static class OrdersCommand
             {
                 foreach (var name in parsed.GetValue(Only)!.Union(parsed.GetValue(BaselinePackages) is null ? [] : [Baseline]))
                 {
-                    shops[name] = await StartAsync(name, parsed, server, nodes?.Endpoints);
+                    shops[name] = await StartAsync(name, parsed, server, quorum, nodes?.Endpoints);
                 }
 
-                await CompareAsync(shops, parsed);
+                await CompareAsync(shops, parsed, quorum);
             }
             finally
             {
@@ -77,25 +91,33 @@ internal static class OrdersCommand
     private static Option<int> Number(string name, string description, int standard) =>
         new(name) { Description = description, DefaultValueFactory = _ => standard };
 
-    private static async Task<IOrderLoad> StartAsync(string name, ParseResult parsed, PostgresServer server, string? endpoints)
+    private static async Task<IOrderLoad> StartAsync(
+        string name, ParseResult parsed, PostgresServer server, PostgresQuorum? quorum, string? endpoints)
     {
-        var settings = new ShopSettings(parsed.GetValue(Handlers), parsed.GetValue(Burst));
+        var settings = new ShopSettings(parsed.GetValue(Handlers), parsed.GetValue(Burst))
+        {
+            BankLatency = TimeSpan.FromMilliseconds(parsed.GetValue(BankMs)),
+            Charges = parsed.GetValue(Charges),
+        };
         return await (name switch
         {
             "embedded" => ShopProcess.StartAsync(name, ShopBuilds.Current, settings),
             "server" => ShopProcess.StartAsync(name, ShopBuilds.Current, settings with { Endpoints = endpoints, Postgres = NewDatabase() }),
             Baseline => ShopProcess.StartAsync(name, await ShopBuilds.BuildBaselineAsync(parsed.GetValue(BaselinePackages)!), settings),
-            Peer => StartPeerAsync(ProjectionLifecycle.Inline),
-            _ => StartPeerAsync(ProjectionLifecycle.Async),
+            Peer => StartPeerAsync(NewDatabase(), ProjectionLifecycle.Inline),
+            QuorumPeer => StartPeerAsync(Pooled(await quorum!.StartAsync()), ProjectionLifecycle.Inline),
+            _ => StartPeerAsync(NewDatabase(), ProjectionLifecycle.Async),
         });
 
-        async Task<IOrderLoad> StartPeerAsync(ProjectionLifecycle lifecycle) =>
-            new OrderLoad(await MartenShop.StartAsync(settings.Handlers, NewDatabase(), lifecycle), settings.OrdersPerBurst);
+        async Task<IOrderLoad> StartPeerAsync(string postgres, ProjectionLifecycle lifecycle) =>
+            new OrderLoad(await MartenShop.StartAsync(settings, postgres, lifecycle), settings.OrdersPerBurst);
 
-        string NewDatabase() => $"{server.NewDatabase()};Pooling=true;{parsed.GetValue(Npgsql)}";
+        string NewDatabase() => Pooled(server.NewDatabase());
+
+        string Pooled(string database) => $"{database};Pooling=true;{parsed.GetValue(Npgsql)}";
     }
 
-    private static async Task CompareAsync(OrderedDictionary<string, IOrderLoad> systems, ParseResult parsed)
+    private static async Task CompareAsync(OrderedDictionary<string, IOrderLoad> systems, ParseResult parsed, PostgresQuorum? quorum)
     {
         var callers = parsed.GetValue(Callers);
         foreach (var (_, load) in systems)
@@ -111,6 +133,7 @@ internal static class OrdersCommand
             {
                 var together = await load.MeasureAsync(callers, parsed.GetValue(Seconds));
                 var alone = await load.MeasureAsync(callers: 1, parsed.GetValue(Seconds) / 3.0);
+                quorum?.RequireSynchronous();
                 turns.Add(new(name, together, alone));
                 Console.WriteLine($"round {round}, {name}: {together:N0} orders/s; one caller {alone:N0}");
             }
@@ -130,9 +153,9 @@ internal static class OrdersCommand
         Console.WriteLine($"{title}: orders/s, median (range)");
         foreach (var system in rates)
         {
-            var others = rates.Where(other => other.Key is Peer or Baseline && other.Key != system.Key);
+            var others = rates.Where(other => other.Key is Peer or QuorumPeer or Baseline && other.Key != system.Key);
             var ratios = string.Concat(others.Select(other => $", {Median(system.Zip(other, (a, b) => a / b)):F2} times {other.Key}"));
-            Console.WriteLine($"  {system.Key,-12} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratios}");
+            Console.WriteLine($"  {system.Key,-13} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratios}");
         }
     }
 
