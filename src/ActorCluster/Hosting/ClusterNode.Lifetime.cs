@@ -1,4 +1,6 @@
 using ActorCluster.Admission;
+using ActorCluster.Archive;
+using ActorCluster.Archive.Handovers;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
@@ -86,7 +88,7 @@ public sealed partial class ClusterNode
         try
         {
             settings = DiskReserve.Fit(settings);
-            new AutomaticRestore(settings, features.Operations, line => HostLoggerSetup.WriteEarly(setups, line)).RunIfEmpty();
+            new AutomaticRestore(settings, features.Operations, line => HostLoggerSetup.WriteEarly(setups, line)).Run();
             var move = new JournalMove(settings, line => HostLoggerSetup.WriteEarly(setups, line));
             settings = settings with { Journal = move.Run() };
             setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];
@@ -133,6 +135,11 @@ public sealed partial class ClusterNode
     private async Task StopOnceAsync()
     {
         await StepAsideAsync();
+        if (Replica.Services.Find<NodeHandover>() is { } handover && !Replica.Scope.WhenStopped.IsCompleted)
+        {
+            await Replica.Services.Get<FinalUpload>().ReleaseAsync(handover);
+        }
+
         var shutdown = CoordinatedShutdown.Get(System).Run(CoordinatedShutdown.ClrExitReason.Instance);
         if (await Task.WhenAny(shutdown, Task.Delay(StopTimeout)) != shutdown)
         {

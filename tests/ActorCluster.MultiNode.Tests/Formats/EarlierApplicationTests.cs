@@ -110,6 +110,7 @@ public sealed class EarlierApplicationTests : IAsyncLifetime
             actorcluster.archive.location = {HoconWriter.Quote(PathOf("archive"))}
             actorcluster.archive.key-file = {HoconWriter.Quote(PathOf("archive.key"))}
             actorcluster.archive.restore-when-empty = on
+            actorcluster.archive.handover-timeout = 1s
             """;
         Assert.Contains("several clusters", (await Assert.ThrowsAsync<IOException>(() => StartAsync(settings))).Message);
         await ArchiveAsync("set-production", "second");

@@ -95,6 +95,7 @@ public sealed class EarlierServiceTests : IAsyncLifetime
             actorcluster.archive.location = {HoconWriter.Quote(PathOf("archive"))}
             actorcluster.archive.key-file = {HoconWriter.Quote(PathOf("archive.key"))}
             actorcluster.archive.restore-when-empty = on
+            actorcluster.archive.handover-timeout = 1s
             """;
         if (origin == Origin.Folder)
         {

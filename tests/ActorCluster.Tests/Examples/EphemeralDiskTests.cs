@@ -95,7 +95,7 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
             $"--ConnectionStrings:Orders=Data Source={table}",
             $"--ActorCluster:DataDirectory={Path.Combine(program.Folder, "disk")}",
             $"--ActorCluster:Archive:Location={Path.Combine(program.Folder, "archive")}",
-            "--ActorCluster:Archive:RestoreWhenEmpty=true",
+            "--ActorCluster:Archive:RestoreWhenEmpty=true", "--ActorCluster:Archive:HandoverTimeout=1s",
         ]);
         await Eventually.HoldsAsync("the service serves", () =>
         {

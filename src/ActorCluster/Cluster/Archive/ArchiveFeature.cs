@@ -1,4 +1,5 @@
 using ActorCluster.Admission;
+using ActorCluster.Archive.Handovers;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using ActorCluster.Backups;
@@ -31,10 +32,15 @@ internal sealed class ArchiveFeature : Feature
     {
         if (replica.IsDefault && replica.Node.Fence.IsRaised)
         {
-            return [PromotionFence.Refusal];
+            return [WriteFence.Ended];
         }
 
         var warnings = replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
+        if (replica.IsDefault && replica.Node.Fence.IsHeld)
+        {
+            warnings = warnings.Prepend(NodeHandover.Warning);
+        }
+
         return replica.Services.Find<ProductionWatch>()?.Warning is { } standing ? warnings.Prepend(standing) : warnings;
     }
 
@@ -42,7 +48,12 @@ internal sealed class ArchiveFeature : Feature
     {
         if (node.Fence.IsRaised)
         {
-            return PromotionFence.Refusal;
+            return WriteFence.Ended;
+        }
+
+        if (node.Default.Services.Find<NodeHandover>()?.Unreadiness is { } replaced)
+        {
+            return replaced;
         }
 
         // Until then, the next empty start would return to the former cluster, and lose every write.
@@ -53,6 +64,7 @@ internal sealed class ArchiveFeature : Feature
 
     public override IEnumerable<string> Degradations(LocalNode node) => new[]
     {
+        node.Fence.IsHeld ? NodeHandover.Warning : null,
         node.Default.Services.Find<NodeArchive>()?.LagWarning(withCauses: false),
         node.Default.Services.Find<ProductionWatch>()?.Problem,
     }.OfType<string>();
@@ -85,10 +97,14 @@ internal sealed class ArchiveFeature : Feature
             var backupPath = BackupRestore.PathOf(root.Settings);
             var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
             watch.Start(root.Background);
-            demotion.Began += root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log)).NoteEnd;
+            var upload = root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log));
+            demotion.Began += () => upload.NoteEnd(hasHandedOver: root.Services.Find<NodeHandover>() is { IsReleased: true });
             if (settings.RestoresWhenEmpty)
             {
                 root.Background.Add(new FormerClusters(archive, watch).Declaration);
+                var mark = new ReleaseMark(root.Settings.DataDirectory);
+                var handover = new NodeHandover(archive, new(node, archive, watch), mark, watch, root.Group, root.Scope.Log);
+                root.Services.Add(handover).Start(root.Background);
             }
         }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Archive.Handovers;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using Akka.Event;
@@ -31,8 +32,15 @@ internal sealed class FinalUpload(
     private bool IsClaimDecided => watch.Standing is not (ClusterStanding.Unread or ClusterStanding.Pending);
 
     /// <summary>Reports the writes that were accepted too late for the cluster's successor. The later stop then fails.</summary>
-    public void NoteEnd()
+    /// <param name="hasHandedOver">Whether the archive has all acknowledged writes. Any later entries are the node's own upkeep.</param>
+    public void NoteEnd(bool hasHandedOver)
     {
+        if (hasHandedOver)
+        {
+            log.Warning("This instance has handed all its writes to its successor. It refuses writes from now on, and can be stopped.");
+            return;
+        }
+
         var missing = running().Select(archiver => archiver.Unarchived).OfType<string>().ToList();
         if (missing.Count == 0 && !watch.HasTakeover)
         {
@@ -42,6 +50,15 @@ internal sealed class FinalUpload(
 
         Failure = $"its successor may lack {(missing.Count > 0 ? $"the last writes of {Join(missing)}" : "all its writes")}";
         log.Error("A restore or a promotion has ended this cluster, and {0}. They are still in the data directory.", Failure);
+    }
+
+    /// <summary>Ends the orderly stop of a node that restores itself, after its last run.</summary>
+    public async Task ReleaseAsync(NodeHandover handover)
+    {
+        if (Failure is null && !demotion.HasHappened && await handover.StopAsync() is { } missing)
+        {
+            Failure = missing;
+        }
     }
 
     /// <summary>Waits for the entries that are applied now, for as long as the uploads advance.</summary>

@@ -22,7 +22,7 @@ internal sealed class WorkflowsFeature : ServedFeature
         var workflows = replica.Services.Add(
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
             {
-                IsPaused = () => replica.Pause.IsPaused,
+                IsPaused = () => replica.IsWorkPaused,
                 Space = replica.Scope.Space,
                 IsBreakerClosed = replica.Breakers.IsClosed,
             });

@@ -11,6 +11,8 @@ internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpa
 
     public bool RestoresWhenEmpty { get; init; }
 
+    public TimeSpan HandoverTimeout { get; init; }
+
     /// <summary>Objects outlive the window, so that a restore from its start can finish.</summary>
     public long DeleteAfterMs => (long)(Keep + (Keep < LongestGrace ? Keep : LongestGrace)).TotalMilliseconds;
 
@@ -29,6 +31,7 @@ internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpa
         var keyFile = reader.OptionalText("key-file") is null ? null : reader.FullPath("key-file");
         var location = reader.OptionalText("location");
         var restores = reader.Switch(RestoreKey);
+        var handoverTimeout = reader.Duration("handover-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         var need = location is null ? "needs a location"
             : !isAlone ? "needs a cluster of one: restore several members with 'archive restore --production'"
             : !journal.IsFile ? "needs the journal in the data directory"
@@ -53,7 +56,7 @@ internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpa
             reader.Refuse("location", ObjectStore.Describe(location), $"must be usable. {cause.Message.TrimEnd('.')}");
         }
 
-        return new(location, keyFile, every, baseEvery, keep) { RestoresWhenEmpty = restores };
+        return new(location, keyFile, every, baseEvery, keep) { RestoresWhenEmpty = restores, HandoverTimeout = handoverTimeout };
     }
 
     /// <summary>A location can hold a secret.</summary>

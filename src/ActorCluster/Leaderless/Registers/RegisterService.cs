@@ -25,7 +25,7 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
     private long _bytes;
     private volatile bool _isClosed;
 
-    public PromotionFence? Fence { get; init; }
+    public WriteFence? Fence { get; init; }
 
     public TimeSpan Timeout => limits.Timeout;
 
@@ -119,6 +119,22 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
             return Task.FromCanceled<RegisterAnswer>(cancellationToken);
         }
 
+        return kind is RegisterOperationKind.Set or RegisterOperationKind.Delete ? WriteAsync() : SendAsync();
+
+        Task<RegisterAnswer> SendAsync() => SubmitAsync(key, kind, value, expected, cancellationToken);
+
+        async Task<RegisterAnswer> WriteAsync()
+        {
+            using var pass = Fence?.Enter();
+            return pass?.Refusal is { } refusal
+                ? RegisterAnswer.Of(Failures.Of(Failure.Types.Code.Unavailable, refusal).Failure)
+                : await SendAsync();
+        }
+    }
+
+    private Task<RegisterAnswer> SubmitAsync(
+        string key, RegisterOperationKind kind, ReadOnlyMemory<byte> value, long? expected, CancellationToken cancellationToken)
+    {
         if (Refusal(key, kind, value.Length, expected) is { } refusal)
         {
             return Task.FromResult(RegisterAnswer.Of(refusal));
@@ -141,11 +157,6 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
         if (_isClosed)
         {
             return Failures.Stopped().Failure;
-        }
-
-        if (kind is RegisterOperationKind.Set or RegisterOperationKind.Delete && Fence is { IsRaised: true })
-        {
-            return Failures.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal).Failure;
         }
 
         if (kind == RegisterOperationKind.Set && growthProblem() is { } full)

@@ -67,7 +67,7 @@ public sealed class SharedData
         return [.. keys.Select(NameOf).OrderBy(each => each.Kind).ThenBy(each => each.Name, StringComparer.Ordinal)];
     }
 
-    internal PromotionFence? Fence { get; init; }
+    internal WriteFence? Fence { get; init; }
 
     internal long NowUnixMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -117,9 +117,10 @@ public sealed class SharedData
                 : "the level must be one, majority or all");
         }
 
-        if (change is not null && Fence is { IsRaised: true })
+        using var pass = change is null ? null : Fence?.Enter();
+        if (pass?.Refusal is { } refusal)
         {
-            throw SharedFailure.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal);
+            throw SharedFailure.Of(Failure.Types.Code.Unavailable, refusal);
         }
 
         cancellationToken.ThrowIfCancellationRequested();

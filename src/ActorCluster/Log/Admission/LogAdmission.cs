@@ -50,7 +50,7 @@ internal sealed class LogAdmission
     /// <summary>Null in the default space.</summary>
     public PauseGate? Pauses { get; init; }
 
-    public PromotionFence? Fence { get; init; }
+    public WriteFence? Fence { get; init; }
 
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
     public bool TryParse(
@@ -74,11 +74,6 @@ internal sealed class LogAdmission
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token)
     {
-        if (Fence is { IsRaised: true } && !command.Has(LogKind.SetPause))
-        {
-            return Task.FromResult(Failures.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal));
-        }
-
         var isOpen = Formats.IsOpenFor(command) && Pauses is not { IsOpen: false };
         return isOpen ? _audit.SubmitAsync(command, token) : AgreeFirstAsync(command, token);
     }
@@ -89,8 +84,17 @@ internal sealed class LogAdmission
         return refusal ?? await Formats.AdmitAsync(command, token) ?? await _audit.SubmitAsync(command, token);
     }
 
-    private Task<Answer> SubmitAsync(ParsedCommand command, CancellationToken token) =>
-        _requests.ExecuteAsync(command.Bytes, token, isStrict: true, command);
+    /// <summary>An ended cluster must still pause itself, and a held one must still archive itself.</summary>
+    private Task<Answer> SubmitAsync(ParsedCommand command, CancellationToken token)
+    {
+        using var pass = Fence?.Enter();
+        if (pass?.Refusal is { } refusal && !command.Has(refusal == WriteFence.Ended ? LogKind.SetPause : LogKind.OpenHistory))
+        {
+            return Task.FromResult(Failures.Of(Failure.Types.Code.Unavailable, refusal));
+        }
+
+        return _requests.ExecuteAsync(command.Bytes, token, isStrict: true, command);
+    }
 
     private Task<ReadAnswer> ReadAsync(Query? query, CancellationToken token) =>
         _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);

@@ -65,7 +65,7 @@ internal sealed class LocalNode
     /// <summary>Monitors the node's folder, disk and certificates.</summary>
     public NodeCheckup Checkup { get; }
 
-    public PromotionFence Fence { get; }
+    public WriteFence Fence { get; }
 
     public HeapBudget Heap { get; }
 

@@ -46,7 +46,7 @@ internal sealed class Replica : IClientCommands
         Group = new ReplicaGroup(View, Settings);
         Fault = new NodeFault(Scope);
         Pause = new PauseView(View, ofDefault?.View ?? View);
-        Background = new BackgroundRunner(Scope, Platform.Disk, () => Pause.IsPaused);
+        Background = new BackgroundRunner(Scope, Platform.Disk, () => IsWorkPaused);
         Peers = new(Settings, setup.Peers.Resolve) { Courier = setup.Peers.Courier };
         PeerCalls = new PeerCalls(Group, Peers, Scope);
         var auditLog = Akka.Event.Logging.GetLogger(System, typeof(AuditTrail));
@@ -71,6 +71,9 @@ internal sealed class Replica : IClientCommands
     public BackgroundRunner Background { get; }
 
     public PauseView Pause { get; }
+
+    /// <summary>A handover also pauses the work, because the results of its calls could not be stored.</summary>
+    public bool IsWorkPaused => Pause.IsPaused || Node.Fence.IsHeld;
 
     public AuditTrail Audit { get; }
 

@@ -51,7 +51,7 @@ public abstract class ArchiveTestBase : IAsyncLifetime
     });
 
     private protected static Task WhenUnreadyAsync(SpaceCluster cluster) => Eventually.HoldsAsync(
-        "the cluster has ended", async () => await cluster.Nodes[0].Node.Readiness.ProblemAsync(default) == PromotionFence.Refusal);
+        "the cluster has ended", async () => await cluster.Nodes[0].Node.Readiness.ProblemAsync(default) == WriteFence.Ended);
 
     private protected static string IdOf(SpaceCluster cluster) => History.IdOf(cluster.Nodes[0].Node.ClusterId);
 

@@ -10,7 +10,7 @@ namespace ActorCluster.MultiNode.Tests.Archive;
 /// <summary>Each instance of a cluster of one starts with an empty disk.</summary>
 public sealed class EphemeralDiskTests : ArchiveTestBase
 {
-    private const string Setting = "restore-when-empty = on";
+    private const string Setting = "restore-when-empty = on, handover-timeout = 1s";
 
     [Fact]
     public async Task The_first_instance_begins_anew_and_each_later_one_has_the_last_order()
@@ -40,7 +40,7 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
         await WhenArchivedAsync(first);
         for (var round = 0; round < 3; round++)
         {
-            await (await StartAsync(settings: $"actorcluster.archive.{Setting}")).Nodes[0].StopAsync();
+            await (await StartAsync(settings: $"actorcluster.archive {{ {Setting} }}")).Nodes[0].StopAsync();
         }
 
         var last = await StartNextAsync();
@@ -58,7 +58,7 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
         var id = IdOf(live);
         await live.Nodes[0].StopAsync();
         await live.Nodes[0].StartAsync();
-        var drill = await StartAsync(1, $"actorcluster.archive.{Setting}", node => RunAsync(0, "restore", "--data", node.Folder));
+        var drill = await StartAsync(1, $"actorcluster.archive {{ {Setting} }}", node => RunAsync(0, "restore", "--data", node.Folder));
         await drill.Nodes[0].ShowsAsync("is not the archive's production");
 
         await OrderAsync(live, "still served");
@@ -111,7 +111,7 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
         await first.Nodes[0].StopAsync();
         Directory.Delete(Path.Combine(Directory.GetDirectories(Path.Combine(Location, IdOf(first)), "shop-*").Single(), "bases"), true);
 
-        var next = await StartAsync(settings: $"actorcluster.archive.{Setting}");
+        var next = await StartAsync(settings: $"actorcluster.archive {{ {Setting} }}");
 
         await Eventually.HoldsAsync("the node is ready", async () => await next.Nodes[0].Node.Readiness.ProblemAsync(default) is null);
         Assert.Equal("v", $"{(await next.Client.Keys.GetAsync("k"))?.Value}");

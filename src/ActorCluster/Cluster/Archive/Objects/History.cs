@@ -18,6 +18,8 @@ namespace ActorCluster.Archive.Objects;
 ///                  resets/INDEX-TIME            <see cref="ClockReset"/>
 ///                  ended                        when the space was deleted or replaced
 ///                  resumed                      when a cluster that is not production first ran without a pause
+///                  handover/NUMBER              the steps of the cluster's handover to its successor
+/// handover/NUMBER                               those by which the first instance gets an empty archive
 /// </code>
 /// </summary>
 /// <param name="Cluster">The ID of the default space's history, which is the cluster's ID.</param>

@@ -1,3 +1,4 @@
+using ActorCluster.Archive.Handovers;
 using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Restoring;
 using ActorCluster.Backups;
@@ -8,8 +9,8 @@ using ActorCluster.Store;
 namespace ActorCluster.Archive.Succession;
 
 /// <summary>
-/// Does <c>archive restore --production</c> for a cluster of one that starts with an empty folder. A kill at any point is harmless: the
-/// journal is created only afterwards, so the next start begins again.
+/// Does <c>archive restore --production</c> for a cluster of one that starts with an empty folder, once its predecessor has handed over. A
+/// kill at any point is harmless: the journal is created only afterwards, so the next start begins again.
 /// </summary>
 /// <param name="settings">The node's settings, with an archive.</param>
 /// <param name="operations">Decodes the entries.</param>
@@ -27,9 +28,20 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         && (DiskPath.Exists(_backupPath) || DiskPath.Exists(_backupPath + BackupFile.PartSuffix));
 
     /// <exception cref="IOException">The store cannot be reached, or its production cannot be restored.</exception>
-    public void RunIfEmpty()
+    public void Run()
     {
-        if (settings.Archive is not { RestoresWhenEmpty: true } archive || HasData || HasOperatorsBackup)
+        if (settings.Archive is not { RestoresWhenEmpty: true } archive)
+        {
+            return;
+        }
+
+        var mark = new ReleaseMark(settings.DataDirectory);
+        if (HasData && mark.Exists)
+        {
+            BlockingThreads.RunAsync(() => mark.RevokeAsync(archive, log)).GetAwaiter().GetResult();
+        }
+
+        if (HasData || HasOperatorsBackup)
         {
             return;
         }
@@ -86,26 +98,69 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         // From here on, the files in the data directory are known to be this class's own.
         Takeover.OfEmptyArchive.Save(_backupPath);
         RestoreFolder.Delete(_backupPath);
+        new ReleaseMark(settings.DataDirectory).Delete();
         using var store = ObjectStore.Open(archive.Location, archive.KeyFile, mustExist: true);
-        if (await FindProductionAsync(store, default) is not { } catalog)
+        Takeover? takeover = null;
+        while (takeover is null)
         {
-            log($"{settings.Name} has an empty folder, and {archive} has no cluster to restore. It begins anew.");
-            return;
+            takeover = await TryTakeOverAsync(store, archive);
         }
 
-        if (await Rivals.FindAsync(catalog, catalog.Cluster().Id, default) is { } rival)
+        takeover.Save(_backupPath);
+    }
+
+    /// <returns>Null if another cluster has become production meanwhile.</returns>
+    private async Task<Takeover?> TryTakeOverAsync(IObjectStore store, ArchiveSettings archive)
+    {
+        var catalog = await FindProductionAsync(store, default);
+        var cluster = catalog?.Cluster().Id ?? "";
+        if (catalog is not null && await Rivals.FindAsync(catalog, cluster, default) is { } rival)
         {
             throw new IOException(rival);
         }
 
-        log($"{settings.Name} has an empty folder. It ends cluster {catalog.Cluster().Id} in {archive}, and restores it.");
-        var takeover = await Handover.ToRestoreAsync(catalog, isPromotion: false, default);
-        var spaces = await ReplayAsync(await ArchiveCatalog.ReadAsync(store, takeover.Source, default));
-        (takeover with { Spaces = spaces, IsAutomatic = true }).Save(_backupPath);
+        log(catalog is null
+            ? $"{settings.Name} has an empty folder, and {archive} has no cluster to restore. It begins anew."
+            : $"{settings.Name} has an empty folder. It asks cluster {cluster} in {archive} to hand over, and restores it.");
+        var request = new HandoverRequest(store, cluster, archive.HandoverTimeout, log);
+        var status = await request.WaitAsync();
+        if (status == SuccessorStatus.Outdated)
+        {
+            return null;
+        }
+
+        var takeover = catalog is null ? Takeover.OfEmptyArchive : await RestoreAsync(store, cluster, request, status);
+        return takeover with { IsAutomatic = true, Successor = request.Id };
+    }
+
+    /// <summary>
+    /// A predecessor that has released its writes is ended last, so that it can resume if this instance fails. A silent one may still be
+    /// uploading, and is ended first.
+    /// </summary>
+    private async Task<Takeover> RestoreAsync(IObjectStore store, string cluster, HandoverRequest request, SuccessorStatus status)
+    {
+        var takeover = status == SuccessorStatus.Taken ? await request.RenewDuringAsync(EndAsync) : null;
+        var spaces = await request.RenewDuringAsync(async stop => await ReplayAsync(await ReadCatalogAsync(stop), stop));
+        await request.TakeAsync();
+        takeover ??= await request.RenewDuringAsync(EndAsync);
+        return takeover with { Spaces = spaces };
+
+        Task<ArchiveCatalog> ReadCatalogAsync(CancellationToken stop) => ArchiveCatalog.ReadAsync(store, cluster, stop);
+
+        async Task<Takeover> EndAsync(CancellationToken stop)
+        {
+            var catalog = await ReadCatalogAsync(stop);
+            if (catalog.Production.IsKnown && catalog.Production.Cluster != cluster)
+            {
+                throw new IOException($"cluster {catalog.Production.Cluster} has become production meanwhile");
+            }
+
+            return await Handover.ToRestoreAsync(catalog, isPromotion: false, stop);
+        }
     }
 
     /// <returns>The restored named spaces.</returns>
-    private async Task<IReadOnlyList<string>> ReplayAsync(ArchiveCatalog catalog)
+    private async Task<IReadOnlyList<string>> ReplayAsync(ArchiveCatalog catalog, CancellationToken cancellation)
     {
         var scratch = _backupPath + ".replay";
         if (Directory.Exists(scratch))
@@ -117,7 +172,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         try
         {
             using var stores = StoreFolder.TemporaryIn(scratch, log);
-            var restore = new ArchiveRestore(catalog, new(operations, scratch, stores, log), erasuresOf: [], default)
+            var restore = new ArchiveRestore(catalog, new(operations, scratch, stores, log), erasuresOf: [], cancellation)
             {
                 LeavesOutSpacesWithoutBase = true,
             };

@@ -35,6 +35,9 @@ internal sealed class ProductionWatch(
 
     public ClusterStanding Standing => _standing;
 
+    /// <summary>Null once the cluster has become production, or has failed to.</summary>
+    public Takeover? Takeover => _takeover;
+
     public bool HasTakeover => _takeover is not null;
 
     public bool IsResponsible => group.Leader == group.Self;

@@ -20,6 +20,9 @@ internal sealed record Takeover(string Replaced, string Source)
     /// <summary>Whether a starting node has written it. Its cluster is never a drill: it becomes production, or it ends.</summary>
     public bool IsAutomatic { get; init; }
 
+    /// <summary>That node's name in its predecessor's handover; empty for a command, and from 0.9.0.</summary>
+    public string Successor { get; init; } = "";
+
     [JsonIgnore]
     public bool BeginsAnew => Source.Length == 0;
 

@@ -17,12 +17,13 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
     private BaseUploader? _uploader;
     private long _comparedUnixMs;
     private volatile bool _isWorking;
+    private volatile bool _isSideDataDue;
 
     public bool IsWorking => _isWorking;
 
     /// <summary>While events are unreadable, the last base and the log still have them, and a new base would not.</summary>
     private bool IsBaseDue => tracker.Progress.NeedsBase()
-        || ((IsReplayLong || IsBaseOld || tracker.Progress.ReplaysOverDamage()) && !source.HasUnreadableEvents);
+        || ((_isSideDataDue || IsReplayLong || IsBaseOld || tracker.Progress.ReplaysOverDamage()) && !source.HasUnreadableEvents);
 
     private bool IsReplayLong => tracker.Progress.BytesSinceBase > Math.Max(MaxReplayedBytes, _uploader?.StateBytes ?? 0);
 
@@ -52,6 +53,22 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
         {
             _task?.RunNowAsync().Observe("retrying a base of the archive");
         }
+    }
+
+    /// <summary>Writes a base if registers or shared data have changed, which no entry shows. Their writes must have stopped.</summary>
+    /// <returns>Whether the newest base has them.</returns>
+    public async Task<bool> SaveSideDataAsync()
+    {
+        var read = await sideData.ReadAsync(CancellationToken.None);
+        var hash = BaseUploader.HashOf(read.OwnRecords, archive.KeyId);
+        if (tracker.Progress.NewestBase?.SideHash != hash)
+        {
+            _isSideDataDue = true;
+            await _task!.RunNowAsync();
+            _isSideDataDue = false;
+        }
+
+        return read.Gaps.Count == 0 && tracker.Progress.NewestBase?.SideHash == hash;
     }
 
     /// <summary>A time in the future comes from a wrong clock, and must not hold back the next base.</summary>

@@ -8,7 +8,7 @@ namespace ActorCluster.Archive.Writing;
 /// Retires a cluster that the archive has ended. All nodes then refuse writes, and the cluster is paused, so that it does not
 /// call the same services as its successor. A node keeps telling the others, because one may be down or join later.
 /// </summary>
-internal sealed class Demotion(PromotionFence fence, PeerCalls peers, Func<CancellationToken, Task> pause)
+internal sealed class Demotion(WriteFence fence, PeerCalls peers, Func<CancellationToken, Task> pause)
 {
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(2);
     private static readonly Question<NoArguments, byte[]> Superseded = new("superseded", RepeatAfter);

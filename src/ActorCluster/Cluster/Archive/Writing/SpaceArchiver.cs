@@ -34,6 +34,8 @@ internal sealed class SpaceArchiver(
 
     public ProgressTracker Tracker => tracker;
 
+    public BaseKeeper Bases => bases;
+
     /// <summary>Names the applied entries that this node, as their leader, has not seen in the archive; null without any.</summary>
     public string? Unarchived =>
         Math.Max(tracker.Progress.Restorable, tracker.Progress.Archived) is var kept && kept < source.Applied && group.Leader == group.Self
