@@ -99,6 +99,7 @@ public sealed partial class AtomicCommit
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
         var key = id as string ?? StreamKey.Of(id);
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
+        RequireOwnScope();
         return loads.RunInOrderAsync(() => DecideAsync(loads, topic, key, requestId, decide));
     }
 

@@ -400,14 +400,22 @@ public sealed partial class AtomicCommit
                 : "only the event of an ITopicHandler<T> has a commit");
         }
 
-        if (IsOfHandler && SpaceScope.Current is { } space && space != HandlerSpace)
+        RequireOwnScope();
+        _items.Add(item);
+        return this;
+    }
+
+    private void RequireOwnScope()
+    {
+        if (!IsOfHandler)
+        {
+            Loads?.RequireOwnScope();
+        }
+        else if (SpaceScope.Current is { } space && space != HandlerSpace)
         {
             throw new InvalidOperationException(
                 $"the handler's commit belongs to space '{HandlerSpace}', and takes nothing in the scope of '{space}'. "
                 + "No commit spans two spaces: write there with an idempotent call, or add to the commit outside that scope");
         }
-
-        _items.Add(item);
-        return this;
     }
 }

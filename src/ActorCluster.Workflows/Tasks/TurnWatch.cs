@@ -9,7 +9,8 @@ namespace ActorCluster.Workflows.Tasks;
 /// </code>
 /// </summary>
 /// <param name="hasLeftTurn">Told on the other thread, because the turn's response may have been sent by then.</param>
-internal sealed class TurnWatch(Action hasLeftTurn)
+/// <param name="scope">Refuses a step in the scope of another space.</param>
+internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope)
 {
     public const string LeftTurn = "its code has continued outside its turn. " + Advice;
 
@@ -43,11 +44,23 @@ internal sealed class TurnWatch(Action hasLeftTurn)
         return false;
     }
 
+    /// <summary>As <see cref="Admit"/>, for a step or a wait that the code asks for.</summary>
+    public bool AdmitStep()
+    {
+        if (!Admit())
+        {
+            return false;
+        }
+
+        scope.Require();
+        return true;
+    }
+
     /// <summary>Outside the turn, the wait never ends. An exception would run the code's own handlers there.</summary>
-    public Task<T> Begin<T>(Func<Task<T>> call) => Admit() ? Add(call()) : new TaskCompletionSource<T>().Task;
+    public Task<T> Begin<T>(Func<Task<T>> call) => AdmitStep() ? Add(call()) : new TaskCompletionSource<T>().Task;
 
     /// <inheritdoc cref="Begin{T}"/>
-    public Task Begin(Func<Task> call) => Admit() ? Add(call()) : new TaskCompletionSource().Task;
+    public Task Begin(Func<Task> call) => AdmitStep() ? Add(call()) : new TaskCompletionSource().Task;
 
     /// <inheritdoc cref="Begin{T}"/>
     public Task BeginTimer(Func<CancellationToken, Task> create, CancellationToken cancellation)

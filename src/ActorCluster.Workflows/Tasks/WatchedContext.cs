@@ -32,7 +32,7 @@ internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch w
 
     public override void SendEvent(string instanceId, string eventName, object payload)
     {
-        if (watch.Admit())
+        if (watch.AdmitStep())
         {
             Inner.SendEvent(instanceId, eventName, payload);
         }

@@ -1,9 +1,11 @@
+using ActorCluster.Client;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Legacy.Canceling;
 using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows.Tasks;
@@ -16,7 +18,7 @@ namespace ActorCluster.Workflows.Tasks;
 /// </summary>
 internal sealed class WorkflowRuns(
     string worker, RunningTurns turns, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
-    IOptionsMonitor<CancelExceptions> exceptions)
+    IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
 {
     /// <summary>The converter that the SDK uses.</summary>
     public DataConverter Values => options.Get(worker).DataConverter;
@@ -34,7 +36,7 @@ internal sealed class WorkflowRuns(
         var context = run is null ? sdk : new CancelableContext(sdk, run);
         if (turn.HasNewDefaults)
         {
-            turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn));
+            turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn), new(SpaceOfHost));
             context = new WatchedContext(context, turn.Watch, new(context, Values, new(turn.Request)));
         }
 
@@ -57,6 +59,8 @@ internal sealed class WorkflowRuns(
             turn.Watch?.NoteEndOfCode();
         }
     }
+
+    private string SpaceOfHost() => (host.GetService<IActorCluster>() as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
 
     private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
     {

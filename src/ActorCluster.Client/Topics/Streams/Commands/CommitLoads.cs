@@ -10,6 +10,8 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 {
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), FoldedStream> _loaded = [];
     private readonly SemaphoreSlim _oneAtATime = new(initialCount: 1);
+    private readonly string _space = calls.Space ?? SpaceScope.Default;
+    private readonly string? _firstScope = SpaceScope.Current;
     private int _running;
 
     /// <summary>All loads reach the same incarnation of the space.</summary>
@@ -20,6 +22,17 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     /// <summary>Why a stream could not be loaded; null if all could. Unlike a refusal, it says nothing about the state.</summary>
     public Exception? Failure { get; private set; }
+
+    /// <summary>Code that enters another space's scope expects to reach that space, but the commit has one log.</summary>
+    public void RequireOwnScope()
+    {
+        if (SpaceScope.Current is { } entered && entered != _firstScope && entered != _space)
+        {
+            throw new InvalidOperationException(
+                $"the commit belongs to space '{_space}', and cannot go on in the scope of '{entered}'. "
+                + "No commit spans two spaces: write there with an idempotent commit of its own");
+        }
+    }
 
     /// <summary>Runs the application's calls in their order, so that it can pass several to <c>Task.WhenAll</c>.</summary>
     public async Task<TResult> RunInOrderAsync<TResult>(Func<Task<TResult>> call)
