@@ -5,7 +5,7 @@ namespace ActorCluster.Client.Hosting.Services;
 
 /// <summary>
 /// The only list of the safer rules that could break a released program. A host gets them by naming a release in
-/// <c>AddActorClusterService</c>. The manual has the same list in guides/services.md.
+/// <c>AddActorClusterService</c>. The manual has the same list in reference/earlier-defaults.md.
 /// </summary>
 internal sealed record NewDefaults(ReleaseDefaults Release)
 {
@@ -44,7 +44,7 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
-    /// takes only steps that are marked as cleanup.
+    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 
