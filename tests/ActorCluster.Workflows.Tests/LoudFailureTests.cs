@@ -132,6 +132,31 @@ public sealed class LoudFailureTests : ServiceDeployments
         Assert.Equal($"{request.TraceId} {decision}", (await EndAsync()).ReadOutputAs<string>());
     }
 
+    [Fact]
+    public async Task A_turn_that_a_cancel_overtakes_logs_nothing()
+    {
+        using var mayEnd = new ManualResetEventSlim();
+        var hasBegun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", context =>
+        {
+            if (hasBegun.TrySetResult())
+            {
+                mayEnd.Wait();
+            }
+
+            return context.InstanceId == "a" ? context.WaitForExternalEvent<int>("never") : Task.FromResult(1);
+        }));
+        await StartAsync();
+        await hasBegun.Task;
+
+        await Client.CancelInstanceAsync("a");
+        mayEnd.Set();
+
+        await EndAsync();
+        await Client.WaitForInstanceCompletionAsync(await Client.ScheduleNewOrchestrationInstanceAsync("flow"));
+        Assert.Empty(Log.Lines);
+    }
+
     private bool HasWarning => Node.Replica.Status().Warnings.Any(text => text.Contains("--problem failed"));
 
     private class DeclinedException() : Exception("the card was declined");

@@ -151,6 +151,11 @@ internal sealed class WorkerInterceptor(
                 using var call = continuation(request, context);
                 return await call.ResponseAsync.ConfigureAwait(false);
             }
+            catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
+            {
+                // A timeout or a cancel has overtaken the item. The SDK would log that as an unexpected error.
+                return Activator.CreateInstance<TResponse>();
+            }
             finally
             {
                 _early?.End(token, response: null);
@@ -180,28 +185,21 @@ internal sealed class WorkerInterceptor(
             result.FailureDetails = new() { ErrorType = "LimitExceeded", ErrorMessage = message, IsNonRetriable = true };
         }
 
-        try
+        // A stop can make an activity fail in any way, so no failure counts during one.
+        if (result.FailureDetails is not null && (work.IsStopping || hostStopping.IsCancellationRequested))
         {
-            // A stop can make an activity fail in any way, so no failure counts during one.
-            if (result.FailureDetails is not null && (work.IsStopping || hostStopping.IsCancellationRequested))
-            {
-                var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
-                await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
-                return new();
-            }
-
-            Review.Review(work.Find(result.CompletionToken), result);
-
-            // Headers that the application has added are meant for the SDK's own method.
-            var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
-            return early is not null && await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false)
-                ? new()
-                : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+            var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
+            await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
+            return new();
         }
-        catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
-        {
-            return new(); // The activity has another result, such as its timeout. The SDK would log that as an unexpected error.
-        }
+
+        Review.Review(work.Find(result.CompletionToken), result);
+
+        // Headers that the application has added are meant for the SDK's own method.
+        var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
+        return early is not null && await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false)
+            ? new()
+            : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
     }
 
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>
