@@ -103,13 +103,18 @@ internal sealed class ArchiveFeature : Feature
             {
                 root.Background.Add(new FormerClusters(archive, watch).Declaration);
                 var mark = new ReleaseMark(root.Settings.DataDirectory);
-                var handover = new NodeHandover(archive, new(node, archive, watch), mark, watch, root.Group, root.Scope.Log);
+                var drain = new Drain(archive, watch, node.Fence, node.Plan, () => node.HostedSpaces, Drained, node.FlushAuditAsync);
+                drain.HoldChanged += () => root.Scope.Events.Publish(new PauseChanged());
+                var handover = new NodeHandover(archive, drain, mark, watch, root.Group, root.Scope.Log);
                 root.Services.Add(handover).Start(root.Background);
             }
         }
 
         IEnumerable<SpaceArchiver> Archivers() =>
             node.Replicas.Select(replica => replica.Services.Find<IArchiveBacklog>()).OfType<SpaceArchiver>();
+
+        IEnumerable<DrainedReplica> Drained() => node.Replicas.Select(each => new DrainedReplica(
+            each.Scope, each.Log.Requests, each.View, each.Fault, each.Services.Find<IArchiveBacklog>() as SpaceArchiver));
 
         void WakeSpaces()
         {

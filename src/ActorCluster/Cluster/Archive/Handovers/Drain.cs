@@ -1,21 +1,33 @@
+using ActorCluster.Admission;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 
 namespace ActorCluster.Archive.Handovers;
 
 /// <summary>Stops the writes of a cluster of one, and archives every write that it has acknowledged, in all its spaces.</summary>
-/// <param name="node">The node.</param>
-/// <param name="archive">Its archive.</param>
+/// <param name="archive">The node's archive.</param>
 /// <param name="watch">Knows whether the cluster is production yet.</param>
-internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch watch)
+/// <param name="fence">Refuses the node's writes.</param>
+/// <param name="plan">Lists the spaces.</param>
+/// <param name="hosted">Wakes a sleeping space.</param>
+/// <param name="running">Returns the replicas that run.</param>
+/// <param name="flushAudit">Writes the audit records that still wait.</param>
+internal sealed class Drain(
+    NodeArchive archive, ProductionWatch watch, WriteFence fence, PlanView plan, Func<HostedSpaces> hosted,
+    Func<IEnumerable<DrainedReplica>> running, Func<Task> flushAudit)
 {
     private const int PollMs = 20;
     private const int CheckTimeoutMs = 2000;
 
     /// <summary>How long it waits for an upload that does not advance.</summary>
     private const int StallTimeoutMs = 10_000;
+
+    /// <summary>Raised when the work of all spaces must pause or resume.</summary>
+    public event Action? HoldChanged;
 
     /// <summary>Changes while uploads advance.</summary>
     private long Steps => archive.Hosted().Sum(each => each.Tracker.Progress.StoredChunks + each.Tracker.Progress.Restorable
@@ -25,10 +37,10 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
     /// <returns>Whether that is a change.</returns>
     public bool SetHeld(bool isHeld)
     {
-        var isChange = node.Fence.SetHeld(isHeld);
+        var isChange = fence.SetHeld(isHeld);
         if (isChange)
         {
-            node.Default.Scope.Events.Publish(new PauseChanged());
+            HoldChanged?.Invoke();
         }
 
         return isChange;
@@ -41,13 +53,14 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
         // Uploads into an emptied archive are of no use. A restored cluster needs its own writes to become production.
         await Task.WhenAny(watch.CheckNowAsync(), archive.Time.DelayAsync(CheckTimeoutMs, CancellationToken.None));
         await WaitAsync(() => watch.HasTakeover ? "this cluster's first bases" : null);
-        await node.FlushAuditAsync();
+        await flushAudit();
 
         SetHeld(true);
-        await WaitAsync(() => node.Fence.HasPasses || node.Replicas.Any(IsWriting) ? "the writes in flight" : null);
-        await Task.WhenAll(node.Replicas.Select(CatchUpAsync));
+        await WaitAsync(() => fence.HasPasses || running().Any(each => each.Requests.Count > 0) ? "the writes in flight" : null);
+        await Task.WhenAll(running().Select(CatchUpAsync));
 
-        var bases = ArchiverOf(node.Default)!.Bases;
+        var root = running().FirstOrDefault(each => each.IsDefault) ?? throw new IOException("the default space has stopped");
+        var bases = root.Archiver!.Bases;
         var saving = bases.SaveSideDataAsync();
         await WaitAsync(() => saving.IsCompleted ? null : "registers and shared data");
         if (!await saving)
@@ -55,25 +68,21 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
             throw new IOException("the archive lacks registers and shared data");
         }
 
-        var plan = await node.Plan.ReadAsync(Consistency.Linearizable, CancellationToken.None);
-        var spaces = plan.Spaces.Where(space => node.Plan.IsServed(space.Layout)).ToList();
+        var current = await plan.ReadAsync(Consistency.Linearizable, CancellationToken.None);
+        var spaces = current.Spaces.Where(space => plan.IsServed(space.Layout)).ToList();
         Dictionary<SpaceArchiver, Flush> flushes = [];
         await WaitAsync(() => UrgeUploads(spaces, flushes));
     }
-
-    private static bool IsWriting(Replica replica) => replica.Log.Requests.Count > 0;
-
-    private static SpaceArchiver? ArchiverOf(Replica replica) => replica.Services.Find<IArchiveBacklog>() as SpaceArchiver;
 
     /// <summary>A new space, and one that has slept since the node's start, have no progress yet.</summary>
     private static bool Lags(ProgressTracker tracker) => tracker.IsBehind || tracker.Progress.Restorable == 0;
 
     /// <summary>A replica responds just before it publishes its applied index.</summary>
-    private async Task CatchUpAsync(Replica replica)
+    private async Task CatchUpAsync(DrainedReplica replica)
     {
         try
         {
-            var read = await replica.CatchUpAsync(Consistency.Local, CancellationToken.None);
+            var read = await replica.Requests.ReadAsync(new ReadRequest(null, Consistency.Local), CancellationToken.None);
             await WaitAsync(() => replica.View.Machine.Applied.Index < read.Applied ? "the last applied entries" : null);
         }
         catch (ReadUnavailableException) when (!replica.IsDefault && replica.Fault.Failure is null)
@@ -86,7 +95,7 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
     /// <returns>What the archive still lacks; null if nothing.</returns>
     private string? UrgeUploads(List<Space> spaces, Dictionary<SpaceArchiver, Flush> flushes)
     {
-        foreach (var archiver in node.Replicas.Select(ArchiverOf).OfType<SpaceArchiver>().Where(each => Lags(each.Tracker)))
+        foreach (var archiver in running().Select(each => each.Archiver).OfType<SpaceArchiver>().Where(each => Lags(each.Tracker)))
         {
             if (!flushes.TryGetValue(archiver, out var flush))
             {
@@ -97,7 +106,7 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
         }
 
         var lagging = spaces.FindAll(space => Lags(archive.TrackerOf(space.Name, space.Layout.Group)));
-        lagging.ForEach(space => node.HostedSpaces.Find(space.Layout.Group)?.Sleep.BeginCheck());
+        lagging.ForEach(space => hosted().Find(space.Layout.Group)?.Sleep.BeginCheck());
         var name = Lags(archive.TrackerOf(Space.Default, group: null)) ? Space.Default : lagging.FirstOrDefault()?.Name;
         return name is null ? null : $"the last writes of space {name}";
     }
@@ -114,7 +123,7 @@ internal sealed class Drain(LocalNode node, NodeArchive archive, ProductionWatch
                 advancedMs = archive.Time.NowMs;
             }
 
-            if (archive.Time.NowMs - advancedMs >= StallTimeoutMs || node.Fence.IsRaised)
+            if (archive.Time.NowMs - advancedMs >= StallTimeoutMs || fence.IsRaised)
             {
                 throw new IOException($"the archive lacks {missing}");
             }
