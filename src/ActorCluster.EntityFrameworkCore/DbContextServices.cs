@@ -88,7 +88,8 @@ public static class DbContextServices
         services.AddOnce(host =>
         {
             var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, LogOf(host))));
+            DatabaseOf<TContext>(host).Validate(db =>
+                tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, NewDefaults.Of(host), LogOf(host))));
             var values = (ClusterOf(host) as ActorClusterClient)?.Calls.Values ?? ValueSerializer.Default;
             tables.All.ForEach(table => JsonColumn.Use(table.Class, values));
             return tables;

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
@@ -88,10 +89,15 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, ILogger log)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, NewDefaults defaults, ILogger log)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
+        if (defaults.RequiresEachEvent)
+        {
+            mistakes.AddRange(entities.SelectMany(entity => PassedOverBy(entity.ClrType)));
+        }
+
         if (entities.Count == 0)
         {
             mistakes.Add($"{db.GetType().Name} has no aggregate's table: call model.AggregateTable<YourAggregate>() in OnModelCreating");
@@ -120,6 +126,13 @@ internal static class AggregateModel
             };
         });
     }
+
+    private static IEnumerable<string> PassedOverBy(Type aggregate) =>
+        (IEnumerable<string>)new Func<IEnumerable<string>>(PassedOverBy<object>).Method.GetGenericMethodDefinition()
+            .MakeGenericMethod(aggregate).Invoke(null, null)!;
+
+    private static IEnumerable<string> PassedOverBy<T>()
+        where T : class => AggregateType<T>.Instance.DescribePassedOver();
 
     private static void AddMembers(EntityTypeBuilder entity, AggregateMapping mapping)
     {
