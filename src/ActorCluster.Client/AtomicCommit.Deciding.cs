@@ -126,11 +126,7 @@ public sealed partial class AtomicCommit
         AggregateType<T>.Instance.RequireMethodsFor(decided);
         var batch = StreamEvents.BatchOf(topic, key, stream.Version, decided);
         NewEvent[] events = HeadersOfParts?.Invoke() is { } headers ? [.. batch.Events.Select(headers.AddTo)] : [.. batch.Events];
-        if (requestId is not null)
-        {
-            events[0] = RecentRequests.Marked(events[0], requestId);
-        }
-
+        RecentRequests.Mark(events, requestId);
         var after = await loads.StateAfterAsync(topic, key, stream, [.. earlier, .. events]).ConfigureAwait(false);
         AddBatch(batch with { Events = events, IsChecked = true });
         DecidedStreams.Add(new(loads.Calls.Space, topic, key));

@@ -29,11 +29,23 @@ internal sealed class RecentRequests
     /// <summary>An estimate of the memory that it holds.</summary>
     public long Bytes => _count * BytesPerRequest;
 
-    public static NewEvent Marked(NewEvent first, string requestId)
+    /// <summary>Leaves a decision's events with its own request ID only. One in copied headers would drop a later command.</summary>
+    public static void Mark(NewEvent[] decided, string? requestId)
     {
-        var headers = first.Headers?.ToDictionary() ?? [];
-        headers[Header] = requestId;
-        return first with { Headers = headers };
+        for (var index = 0; index < decided.Length; index++)
+        {
+            if (decided[index].Headers is { } copied && copied.ContainsKey(Header))
+            {
+                decided[index] = decided[index] with { Headers = copied.Where(each => each.Key != Header).ToDictionary() };
+            }
+        }
+
+        if (requestId is not null)
+        {
+            var headers = decided[0].Headers?.ToDictionary() ?? [];
+            headers[Header] = requestId;
+            decided[0] = decided[0] with { Headers = headers };
+        }
     }
 
     public static RecentRequests ReadFrom(BinaryReader reader)

@@ -20,6 +20,23 @@ public sealed class CommitDecisionTests : ProductHost
             Task.WhenAll(commit.UpdateAsync("cup", Product.Take(units)), commit.UpdateAsync("cup", Product.Take(units))));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Headers_that_a_decision_copies_use_up_no_request_ID(bool isInCommit)
+    {
+        await Products.UpdateAsync("plate", "order-1", Product.Add(100));
+        var cause = await Cluster.Streams.ReadAsync("products", "plate").FirstAsync();
+        object[] copies = [.. Enumerable.Repeat(NewEvent.For("cup", new Stocked(1)) with { Headers = cause.Headers }, 2)];
+        await (isInCommit
+            ? Cluster.CommitAsync(commit => commit.UpdateAsync<Product>("cup", _ => copies))
+            : (Task)Products.UpdateAsync("cup", _ => copies));
+
+        await Products.UpdateAsync("cup", "order-1", Product.Add(10));
+
+        Assert.Equal(12, await LeftAsync("cup"));
+    }
+
     [Fact]
     public async Task An_event_that_Apply_rejects_is_not_added()
     {

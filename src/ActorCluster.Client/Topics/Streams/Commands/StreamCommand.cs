@@ -153,11 +153,7 @@ internal sealed class StreamCommand<T>(
             events = Array.ConvertAll(events, headers.AddTo);
         }
 
-        if (requestId is not null)
-        {
-            events[0] = RecentRequests.Marked(events[0], requestId);
-        }
-
+        RecentRequests.Mark(events, requestId);
         var request = new P.PublishRequest
         {
             Topic = topic,
