@@ -200,6 +200,21 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
     }
 
     [Fact]
+    public async Task A_second_import_warns_that_the_events_of_the_first_stay_pending()
+    {
+        await _client.Topics.ConfigureGroupAsync(_topic, "mail", new(), TopicStart.Offset(1));
+        await _client.Topics.ConfigureGroupAsync(_topic, "idle", new(), TopicStart.Offset(1));
+        await File.WriteAllLinesAsync(File1, ["""{"data": 1, "pendingFor": ["mail"]}"""]);
+        Assert.DoesNotContain("warning", (await RunAsync(0, "import", _topic, File1)).Error);
+
+        await File.WriteAllLinesAsync(File1, ["""{"data": 1}""", """{"data": 2, "pendingFor": ["mail", "idle"]}"""]);
+        var run = await RunAsync(0, "import", _topic, File1);
+
+        Assert.Contains("warning: group 'mail' had 1 pending events before this run", run.Error);
+        Assert.DoesNotContain("idle", run.Error);
+    }
+
+    [Fact]
     public async Task A_state_as_of_a_time_and_a_read_model_follow_the_original_times()
     {
         await using var node = await ServedNode.AloneAsync("""

@@ -28,6 +28,15 @@ internal sealed class ImportWarnings(ClusterCalls calls, string topic)
         return warnings;
     }
 
+    /// <summary>Call it before a longer input adds its new lines. The earlier lines keep their first <c>pendingFor</c>.</summary>
+    public async Task<IEnumerable<string>> OfEarlierRunAsync(long imported, CancellationToken cancellation)
+    {
+        var groups = await new TopicsClient(calls).ListGroupsAsync(topic, cancellation).ConfigureAwait(false);
+        return groups.Where(each => each.Lag > 0).Select(each =>
+            $"group '{each.Group}' had {each.Lag} pending events before this run. Those among the first {imported} of the input stay "
+            + "pending, even if the source has handled them since the earlier export");
+    }
+
     private static string OfMissingGroup(string group) =>
         $"group '{group}' has pending events, but does not exist. It gets them only if you create it from the first event "
         + "(--from first), and before the topic removes them";

@@ -19,6 +19,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly List<P.ImportedEvent> _batch = [];
     private readonly HashSet<string> _pendingFor = [];
+    private IEnumerable<string> _ofEarlierRun = [];
     private long _id;
     private long _read;
     private int _batchBytes;
@@ -45,6 +46,11 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
             {
                 _id = Digest;
                 before = await CallAsync(new(), cancellation).ConfigureAwait(false);
+            }
+
+            if (_read == before.Events && _read > 0)
+            {
+                _ofEarlierRun = await new ImportWarnings(calls, topic).OfEarlierRunAsync(_read, cancellation).ConfigureAwait(false);
             }
 
             if (++_read > before.Events)
@@ -111,6 +117,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         var after = await CallAsync(new(), cancellation).ConfigureAwait(false);
         var warnings = await new ImportWarnings(calls, topic)
             .FindAsync(_pendingFor, hadLostEvents: before.FirstOffset > 1, cancellation).ConfigureAwait(false);
+        warnings.AddRange(_ofEarlierRun);
         if (_firstWrappedLine is { } line)
         {
             warnings.Add($"line {line} has a list as Newtonsoft's \"$values\", which the default JSON options cannot read");
