@@ -7,6 +7,7 @@ using ActorCluster.Hosting;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 using static ActorCluster.Tests.EntityFrameworkCore.CheckedShop;
 
@@ -129,6 +130,24 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
         await new CheckCommand(host.Services, TextWriter.Null, TextWriter.Null).RunAsync(["--cluster", shop.Reader], default);
         Assert.Throws<NotSupportedException>(host.Services.GetRequiredService<ClusterNode>);
         Assert.Contains("cannot use '--sample'", (await shop.CheckAsync(new(), ["--sample", "0"])).Output);
+    }
+
+    [Fact]
+    public async Task A_run_returns_the_exit_code_that_a_failed_node_has_set()
+    {
+        var host = new HostBuilder().Build();
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        lifetime.ApplicationStarted.Register(lifetime.StopApplication);
+        var before = Environment.ExitCode;
+        try
+        {
+            Environment.ExitCode = 1;
+            Assert.Equal(1, await host.RunOrCheckAsync([]));
+        }
+        finally
+        {
+            Environment.ExitCode = before;
+        }
     }
 
     private static class Renamed

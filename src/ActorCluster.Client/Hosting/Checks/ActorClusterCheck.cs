@@ -17,7 +17,10 @@ public static class ActorClusterCheck
     /// <c>--fail-on-change</c>, and settings such as <c>--ConnectionStrings:Orders=...</c>.
     /// </param>
     /// <param name="cancellationToken">Stops the host or the check.</param>
-    /// <returns>The exit code: 1 if something would break, 2 if something could not be checked, and otherwise 0.</returns>
+    /// <returns>
+    /// The exit code. After a run, it is <see cref="Environment.ExitCode"/>, which a failed node sets. After a check, it is 1 if something
+    /// would break, 2 if something could not be checked, and otherwise 0.
+    /// </returns>
     public static async Task<int> RunOrCheckAsync(this IHost host, string[] args, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -25,7 +28,7 @@ public static class ActorClusterCheck
         if (args is not ["check", .. var options])
         {
             await host.RunAsync(cancellationToken).ConfigureAwait(false);
-            return 0;
+            return Environment.ExitCode;   // What Main returns would replace the code of a failed node.
         }
 
         using (host)
