@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Schedules;
+using ActorCluster.Client.Schedules;
 using ActorCluster.Client.Hosting.Services;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -19,7 +20,7 @@ public static class ActorClusterScheduleServices
     /// <param name="services">The host's services, which must also provide an <see cref="IActorCluster"/>.</param>
     /// <param name="name">The schedule's name, which no other service may use.</param>
     /// <param name="definition">What it does, and when. The instance that starts last decides.</param>
-    /// <exception cref="InvalidOperationException">The host already has a schedule with this name.</exception>
+    /// <exception cref="InvalidOperationException">The name is taken, or the cron expression or the time zone is invalid.</exception>
     public static IServiceCollection AddSchedule(this IServiceCollection services, string name, ScheduleDefinition definition)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
@@ -30,11 +31,42 @@ public static class ActorClusterScheduleServices
             throw new InvalidOperationException($"schedule '{name}' is registered twice");
         }
 
+        if (MistakeOf(definition) is { } mistake)
+        {
+            throw new InvalidOperationException($"schedule '{name}' is invalid: {mistake}");
+        }
+
         if (Handover.TryAdd<HostedSchedules>(services))
         {
             services.AddHealthChecks().AddCheck<HostedSchedules>(HealthCheck, HealthStatus.Degraded);
         }
 
         return services.AddSingleton(new RegisteredSchedule(name, definition));
+    }
+
+    /// <summary>The cluster would refuse these too, but only after an embedded node has replaced its predecessor.</summary>
+    private static string? MistakeOf(ScheduleDefinition definition)
+    {
+        // A host without a time zone database leaves the zone to the nodes.
+        if (definition.TimeZone is { Length: > 0 } zone && !IsKnown(zone) && IsKnown("Europe/London"))
+        {
+            return $"the time zone '{zone}' is unknown: give a name such as Europe/Berlin";
+        }
+
+        try
+        {
+            if (definition.Cron?.Trim() is { Length: > 0 } cron)
+            {
+                CronText.Parse(cron, shown: cron);
+            }
+
+            return null;
+        }
+        catch (FormatException mistake)
+        {
+            return mistake.Message;
+        }
+
+        static bool IsKnown(string zone) => TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _);
     }
 }

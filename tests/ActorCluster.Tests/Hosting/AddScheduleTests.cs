@@ -67,13 +67,22 @@ public sealed class AddScheduleTests
     [Theory]
     [InlineData("61 2 * * *", null, "61")]
     [InlineData("30 2 * * *", "Europe/Berln", "Europe/Berln")]
-    [InlineData(null, null, "cron")]
-    public async Task An_invalid_definition_fails_the_start(string? cron, string? zone, string named)
+    public void A_typo_fails_the_registration_before_any_node_starts(string cron, string? zone, string named)
     {
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(Nightly with { Cron = cron, TimeZone = zone }));
+        var refusal = Assert.Throws<InvalidOperationException>(
+            () => new ServiceCollection().AddSchedule("nightly", Nightly with { Cron = cron, TimeZone = zone }));
 
         Assert.StartsWith("schedule 'nightly' is invalid", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains(named, refusal.Message, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(named, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_definition_that_the_cluster_refuses_fails_the_start()
+    {
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(Nightly with { Cron = null, TimeZone = null }));
+
+        Assert.StartsWith("schedule 'nightly' is invalid", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("cron", refusal.Message, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]

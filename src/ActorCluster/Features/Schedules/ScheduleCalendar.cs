@@ -1,3 +1,4 @@
+using ActorCluster.Client.Schedules;
 using ActorCluster.Core.Schedules;
 using Cronos;
 
@@ -6,8 +7,6 @@ namespace ActorCluster.Schedules;
 /// <summary>The times of a schedule, by this node's time zone database. Times are milliseconds since 1970.</summary>
 internal sealed class ScheduleCalendar
 {
-    private const int MaxTextLength = 500;
-
     /// <summary>Cronos ends in the year 2499.</summary>
     private static readonly long LatestUnixMs = new DateTimeOffset(2499, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
@@ -22,9 +21,9 @@ internal sealed class ScheduleCalendar
     public ScheduleCalendar(ScheduleTiming timing, TimeZones? zones = null)
     {
         _timing = timing;
-        _cron = timing.Cron.Length == 0 ? null : Parse(timing.Cron);
+        _cron = timing.Cron.Length == 0 ? null : CronText.Parse(timing.Cron, Shown(timing.Cron));
         _zone = timing.TimeZone.Length == 0 ? TimeZones.Utc : ZoneOf(timing.TimeZone, zones ?? TimeZones.OfSystem);
-        _isPeriodic = _cron is not null && IsPeriodic(FieldsOf(timing.Cron));
+        _isPeriodic = _cron is not null && IsPeriodic(CronText.FieldsOf(timing.Cron));
     }
 
     /// <summary>The first occurrence after a time; null if there is none.</summary>
@@ -81,37 +80,8 @@ internal sealed class ScheduleCalendar
         ? word.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
         : fields[..^3].Any(part => part.AsSpan().ContainsAny("*?-/"));
 
-    private static string[] FieldsOf(string text) => text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-
-    private static CronExpression Parse(string text)
-    {
-        var fields = FieldsOf(text);
-        if (text.Length > MaxTextLength || fields is not ({ Length: 5 or 6 } or [['@', ..]]))
-        {
-            throw Invalid("give minute, hour, day, month and weekday, optionally after a second, or a word such as @daily");
-        }
-
-        CronExpression cron;
-        try
-        {
-            cron = CronExpression.Parse(text, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
-        }
-        catch (MissingSeedException)
-        {
-            throw Invalid("H is not supported; give a number");
-        }
-        catch (CronFormatException cause)
-        {
-            throw Invalid(cause.Message);
-        }
-
-        return cron.GetNextOccurrence(DateTime.UnixEpoch) is null ? throw Invalid("no date matches it") : cron;
-
-        FormatException Invalid(string why) => new($"the cron expression '{Shown(text)}' is invalid: {why}");
-    }
-
     private static ITimeZone ZoneOf(string name, TimeZones zones) => zones.Find(name) ?? throw new FormatException(
         $"this node does not know the time zone '{Shown(name)}': give a name from its time zone database, such as Europe/Berlin");
 
-    private static string Shown(string text) => PlainText.OneLine(Sagas.SagaText.Short(text, MaxTextLength));
+    private static string Shown(string text) => PlainText.OneLine(Sagas.SagaText.Short(text, CronText.MaxLength));
 }
