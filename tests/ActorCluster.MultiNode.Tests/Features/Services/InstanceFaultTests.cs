@@ -40,7 +40,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
             await victim.ReleasePaymentsAsync();
         }
 
-        await TimeAsync("the warnings end", Stopwatch.StartNew(), shop.WhenHealthyAsync());
+        await TimeAsync("the warnings end", Stopwatch.StartNew(), WhenRecoveredAsync(victim));
         await shop.Prometheus.WhenEndedAsync(ProblemAlert);
 
         // The results of the payments that the instance held come late, and must change nothing.
@@ -150,6 +150,24 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         if (work == ContinuedWork.All)
         {
             await TimeAsync("all orders are paid", clock, WhenPaidAsync(other, [.. _orders]));
+        }
+    }
+
+    /// <summary>Held payments that time out can open the instance's circuit, which only a later call closes.</summary>
+    private async Task WhenRecoveredAsync(ShopInstance victim)
+    {
+        await Eventually.GetAsync("probes close the circuits", ProbeAsync, everyMs: 1000);
+        await shop.WhenHealthyAsync();
+
+        async Task<string?> ProbeAsync()
+        {
+            if (!(await shop.ReadWarningsAsync()).Any(warning => warning.StartsWith("the breaker of activity:", StringComparison.Ordinal)))
+            {
+                return "closed";
+            }
+
+            await PlaceAsync(shop.Instances.Single(instance => instance != victim), "probe");
+            return null;
         }
     }
 

@@ -59,13 +59,17 @@ public sealed class ReconnectTests : IAsyncLifetime
         await using var orchestrator = await SdkWorker.StartAsync(
             address, tasks => tasks.AddOrchestratorFunc("flow", context => context.CallActivityAsync<string>("work")));
         var id = await client.ScheduleNewOrchestrationInstanceAsync("flow");
-        await using (await SdkWorker.StartAsync(address, tasks => tasks.AddActivityFunc("work", _ =>
+        await using (var worker = await SdkWorker.StartAsync(address, tasks => tasks.AddActivityFunc("work", _ =>
         {
             running.SetResult();
             return new TaskCompletionSource<string>().Task;
         })))
         {
             await running.Task.WaitAsync(ServedNode.Patience);
+            await worker.StopAsync();
+
+            // A connection that closes before the cancel is sent looks like a crash.
+            await Eventually.HoldsAsync("the node sees the cancel", () => _nodes[0].Node.Replica.WorkflowService.Sessions.Count == 1);
         }
 
         await using var heir = await SdkWorker.StartAsync(address, tasks => tasks.AddActivityFunc("work", _ => "done"));

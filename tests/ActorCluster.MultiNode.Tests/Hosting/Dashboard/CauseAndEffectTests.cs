@@ -27,7 +27,7 @@ public sealed class CauseAndEffectTests(Chromium browser) : IClassFixture<Chromi
 
         await FindAsync(page, "top-ups #2");
         await page.ShowsAsync("retrying", Tree);
-        await page.ShowsAsync("key", $"{Tree} .error");
+        await page.ShowsAsync("cannot be an empty string", $"{Tree} .error");
         await page.ShowsAsync("<img src=x onerror=alert(1)>", Tree);
         await page.ShowsAsync(TraceId, $"{Tree} a[href='https://traces.test/{TraceId}']");
 

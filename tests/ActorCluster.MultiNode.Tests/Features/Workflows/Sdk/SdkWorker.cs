@@ -56,6 +56,9 @@ internal sealed class SdkWorker : IAsyncDisposable
         }
     }
 
+    /// <summary>Cancels its stream, and keeps its connection.</summary>
+    public Task StopAsync() => _host.StopAsync();
+
     public async ValueTask DisposeAsync()
     {
         await _host.StopAsync();
