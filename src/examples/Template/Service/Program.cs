@@ -15,7 +15,7 @@ var sqlite = builder.Configuration.GetConnectionString("Orders") ?? "Data Source
 builder.Services.AddOrders(postgres ?? sqlite, isPostgres: postgres is not null);
 
 var app = builder.Build();
-app.UseActorClusterErrors();   // an outage becomes 503 with problem details
+app.UseActorClusterErrors();   // the cluster's outage becomes 503 with problem details
 app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
 {
     if (!IsId(id))
