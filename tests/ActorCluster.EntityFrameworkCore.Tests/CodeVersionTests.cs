@@ -147,6 +147,7 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
         });
     }
 
+    [Aggregate(Ignores = [typeof(Moved), typeof(Rewarded)])]
     private sealed record Wider(int Balance, int Payments)
     {
         public static Wider Create(Joined joined) => new(0, 0);

@@ -81,7 +81,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
         {
             for (var round = 0; !stop.IsCancellationRequested; round++)
             {
-                var key = $"load-{writer}-{round}";
+                var key = $"rush-{writer}-{round}";   // sorts after the keys that the other tests expect first
                 await shop.Cluster.Streams.Of<Purchase>().UpdateAsync(key, _ => [new Placed(7)]);
                 await shop.Workflows.ScheduleNewOrchestrationInstanceAsync("Payment", new StartOrchestrationOptions(key));
                 await shop.Cluster.Streams.Of<Purchase>().UpdateAsync(key, _ => [new Paid()]);

@@ -55,7 +55,7 @@ public sealed class ErasureTests(SharedNode node) : DatabaseTest(node)
 
         // A pass over all erased streams would remove this row, whose key was erased before.
         await app.ExecuteAsync(
-            "INSERT INTO Members (Id, Email, Balance, SourceKey, SourceKeyHash, SourceVersion, SourceOffset) "
+            """INSERT INTO "Members" ("Id", "Email", "Balance", "SourceKey", "SourceKeyHash", "SourceVersion", "SourceOffset") """
             + $"VALUES ('0', 'planted', 0, '0', '{StreamErasure.HashOf("0")}', 1, 1)");
         await members.EraseAsync("1");
         await members.AppendAsync("1", new Members.Joined("again"));

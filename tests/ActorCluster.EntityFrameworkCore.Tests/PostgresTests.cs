@@ -12,10 +12,12 @@ namespace ActorCluster.Tests.EntityFrameworkCore;
 [Collection(PostgresCollection.Name)]
 public sealed class PostgresTests : DatabaseTest
 {
+    /// <summary>A class that also takes the server runs on it already.</summary>
     private static readonly Dictionary<string, MethodInfo> Shared =
-        typeof(DatabaseTest).Assembly.GetTypes().Where(type => type.BaseType == typeof(DatabaseTest) && type != typeof(PostgresTests))
+        typeof(DatabaseTest).Assembly.GetTypes()
+            .Where(type => type.BaseType == typeof(DatabaseTest) && type.GetConstructor([typeof(SharedNode)]) is not null)
             .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
-            .Where(method => method.ReturnType == typeof(Task))
+            .Where(method => method.ReturnType == typeof(Task) && !method.Name.Contains("files_of_SQLite", StringComparison.Ordinal))
             .ToDictionary(method => method.Name);
 
     private readonly SharedNode _node;

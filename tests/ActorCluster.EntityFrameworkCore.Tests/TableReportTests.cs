@@ -6,6 +6,7 @@ using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
+using ActorCluster.Services;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -104,7 +105,10 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(5, await app.UseAsync(db => db.Sales.Select(sales => sales.Total).SingleAsync()));
     }
 
-    private IEnumerable<string> WarningsOf(string service) => _node.Replica.Status().Warnings.Where(text => text.Contains(service));
+    /// <summary>The node's status has only the first few, and other tests leave services behind.</summary>
+    private IEnumerable<string> WarningsOf(string service) =>
+        _node.Replica.ServiceBoard.All.Where(each => each.Id.Name == service)
+            .SelectMany(each => ServiceWarnings.Of(each, withCauses: true));
 
     private void AddSales(IServiceCollection services) => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic);
 

@@ -57,12 +57,29 @@ internal sealed class SeededDamage(SeededCluster cluster)
         foreach (var node in cluster.Nodes)
         {
             var before = ((EventsResult)cluster.Checks.Model.Ask(query).Result!).Events.Count;
-            var read = (EventsResult)(await node.Running!.ReadAsync(query, Consistency.Linearizable, default)).Result!;
+            var read = await ReadWhenCaughtUpAsync(node, query);
             var expected = ((EventsResult)cluster.Checks.Model.Ask(query).Result!).Events;
             Demand.That(
                 read.Events.Count >= before
                     && read.Events.Zip(expected).All(each => each.First.Data.Span.SequenceEqual(each.Second.Data.Span)),
                 $"{node.Name} has other events than the log says");
+        }
+    }
+
+    /// <summary>A node that has refused snapshots while it was damaged lags until the leader's next offer, which backs off.</summary>
+    private async Task<EventsResult> ReadWhenCaughtUpAsync(SeededNode node, EventsQuery query)
+    {
+        while (true)
+        {
+            try
+            {
+                return (EventsResult)(await node.Running!.ReadAsync(query, Consistency.Linearizable, default)).Result!;
+            }
+            catch (ReadUnavailableException cause) when (!cause.IsOfDisk)
+            {
+                cluster.Loop.Trace.Say($"{node.Name} cannot answer yet: {cause.Message}");
+                await cluster.Loop.Delay(TimeSpan.FromMilliseconds(100));
+            }
         }
     }
 

@@ -132,7 +132,9 @@ public sealed class TurnTests : StreamsSuite, IDisposable
     {
         _isHeld.SetResult();
         var isDeciding = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var slow = Tills.UpdateAsync("k", async till =>
+
+        // If its turn comes at once, the decision runs on its caller's thread.
+        var slow = Task.Run(() => Tills.UpdateAsync("k", async till =>
         {
             isDeciding.TrySetResult();
             if (blocks)
@@ -142,7 +144,7 @@ public sealed class TurnTests : StreamsSuite, IDisposable
 
             await _mayGoOn.Task;
             return [new Rung(10 * (till?.Cash ?? 0))];
-        });
+        }));
         await isDeciding.Task;
 
         await Tills.UpdateAsync("k", _ => [new Rung(1)]);
