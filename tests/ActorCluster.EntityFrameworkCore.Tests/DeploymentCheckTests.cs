@@ -18,16 +18,18 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
 {
     private static readonly Dictionary<string, (Build Build, string Finding)> BadBuilds = new()
     {
-        ["a renamed member"] = (new Build().With<Renamed.Purchase>(2), @"shop-orders +break +\d+ of \d+ streams cannot be loaded .*sum"),
-        ["a removed event"] = (new Build().With<Removed.Purchase>(2), @"shop-orders +break +\d+ of \d+ streams cannot be loaded .*Paid"),
+        ["a renamed member"] = (
+            new Build().With<Renamed.Purchase>(2), @"shop-orders +break +[\d,]+ of [\d,]+ streams cannot be loaded .*sum"),
+        ["a removed event"] = (
+            new Build().With<Removed.Purchase>(2), @"shop-orders +break +[\d,]+ of [\d,]+ streams cannot be loaded .*Paid"),
         ["an Apply that throws"] = (new Build().With<Strict>(2), @"streams cannot be loaded as Strict \(o0: .*too little"),
         ["an Apply that is missing"] = (new Build().With<Careless>(2), "startup +break +the service would not start: .*Paid"),
         ["a version that was not raised"] = (
             new Build().With<Free>(1), @"Orders +break .* rows would stay outdated until you raise HasCodeVersion \(o0: Total 5 -> 0"),
         ["a value that its converter refuses"] = (
             new() { Model = model => Build.Table<Purchase>(model, 2).Property(row => row.Total).HasConversion(n => 1 / (n - 5), n => n) },
-            @"Orders +break +\d+ rows cannot be stored \(o0: .*zero"),
-        ["another step"] = (new() { FirstStep = "Reserve" }, @"Payment +break +\d+ of \d+ running instances would block .*Charge"),
+            @"Orders +break +[\d,]+ rows cannot be stored \(o0: .*zero"),
+        ["another step"] = (new() { FirstStep = "Reserve" }, @"Payment +break +[\d,]+ of [\d,]+ running instances would block .*Charge"),
         ["a removed workflow"] = (new() { HasShipping = false }, @"Shipping +break +1 of 1 .*shipping-1: this build lacks the workflow"),
         ["a removed activity"] = (new() { HasPack = false }, @"Shipping +break +1 of 1 .*shipping-1: this build lacks the activity 'Pack'"),
         ["an event that a handler cannot read"] = (
@@ -48,7 +50,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             "sales:shop-mail +break +the projection would stop: .*raise its Version"),
         ["a rebuild over events that are gone from the code"] = (
             new() { Projection = services => services.AddDbProjection<ModelDb, Removed.Takings>("sales", options => options.Version = 1) },
-            @"sales +break +\d+ of \d+ waiting events cannot be read .*Paid"),
+            @"sales +break +[\d,]+ of [\d,]+ waiting events cannot be read .*Paid"),
     };
 
     public static TheoryData<string> Mistakes => [.. BadBuilds.Keys];
@@ -66,7 +68,8 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
     {
         var (exitCode, output) = await shop.CheckAsync(new Build().With<Free>(2));
         Assert.True(exitCode == 0, output);
-        Assert.Matches(@"Orders +change +\d+ of \d+ rows would change \(o0: Total 5 -> 0; o1: Total 5 -> 0; o2: .*; \.\.\.\)", output);
+        Assert.Matches(
+            @"Orders +change +[\d,]+ of [\d,]+ rows would change \(o0: Total 5 -> 0; o1: Total 5 -> 0; o2: .*; \.\.\.\)", output);
 
         var closing = new Build { Model = model => Build.Table<Purchase>(model, 2).DeleteRowWhen(order => order.IsPaid) };
         (exitCode, output) = await shop.CheckAsync(closing, ["--fail-on-change"]);
@@ -81,7 +84,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
         {
             for (var round = 0; !stop.IsCancellationRequested; round++)
             {
-                var key = $"rush-{writer}-{round}";   // sorts after the keys that the other tests expect first
+                var key = $"load-{writer}-{round}";
                 await shop.Cluster.Streams.Of<Purchase>().UpdateAsync(key, _ => [new Placed(7)]);
                 await shop.Workflows.ScheduleNewOrchestrationInstanceAsync("Payment", new StartOrchestrationOptions(key));
                 await shop.Cluster.Streams.Of<Purchase>().UpdateAsync(key, _ => [new Paid()]);

@@ -11,11 +11,15 @@ using Xunit;
 
 namespace ActorCluster.Tests.Hosting.Testing;
 
-public sealed class WebApplicationFactoryTests : IDisposable
+public sealed class WebApplicationFactoryTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-factory-");
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    /// <summary>The factory does not wait for the program's own thread, which may still be closing its files.</summary>
+    public Task DisposeAsync() =>
+        Eventually.HoldsAsync("the folder is deleted", () => Record.Exception(() => _folder.Delete(recursive: true)) is null);
 
     [Fact]
     public async Task Two_hosts_with_test_nodes_run_side_by_side()
