@@ -36,11 +36,14 @@ internal static class LogFormat
     /// <summary>Release 0.10: services own their names, and a workflow keeps the defaults that it began with.</summary>
     public const int Services = 10;
 
+    /// <summary>Release 0.11: refusals are declared, and work whose result is lost becomes a problem.</summary>
+    public const int DeclaredOutcomes = 11;
+
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
     public const int Minimum = RunningWork;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = Services;
+    public const int Known = DeclaredOutcomes;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -48,6 +51,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnDeclaredOutcomes => DeclaredOutcomes,
         >= LogKind.AgreeOnServices => Services,
         >= LogKind.AgreeOnRunningWork => RunningWork,
         >= LogKind.AgreeOnArchives => Archives,
@@ -75,6 +79,7 @@ internal static class LogFormat
         Archives => LogKind.AgreeOnArchives,
         RunningWork => LogKind.AgreeOnRunningWork,
         Services => LogKind.AgreeOnServices,
+        DeclaredOutcomes => LogKind.AgreeOnDeclaredOutcomes,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

@@ -95,4 +95,7 @@ internal static class LogKind
     public const int DismissFailure = 2011;
     public const int WorkerBreakers = 2020; // a worker with its declared breakers, or its node's decision on one of them
     public const int Forget = 2040;
+
+    // Format 11
+    public const int AgreeOnDeclaredOutcomes = 2100;
 }

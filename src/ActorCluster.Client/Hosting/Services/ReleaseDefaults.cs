@@ -8,4 +8,9 @@ public enum ReleaseDefaults
 
     /// <summary>The safer rules of release 0.10, which the manual's guide to services lists.</summary>
     V0_10 = 10,
+
+    /// <summary>
+    /// Adds the safer rules of release 0.11. They need log format 11: once such a service has started, no node can return to 0.10.
+    /// </summary>
+    V0_11 = 11,
 }
