@@ -11,9 +11,9 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The files of the last release, taken from git. Its programs are built against today's packages.</summary>
 internal sealed class LastRelease(PackedClone packed, string root)
 {
-    public const string Version = "0.9.0";
+    public const string Version = "0.10.0";
 
-    private const string Commit = "53e32e0aefae01f28eb87a17d5a06b1dc92cd312";
+    private const string Commit = "ce5fa83ec124161f85992add6d1ee386fdb17d21";
 
     public string Root => root;
 
