@@ -83,7 +83,8 @@ internal static class AggregateModel
 
         foreach (var column in IndexedIn(entity.Metadata))
         {
-            entity.Metadata.RemoveIndex([column]);
+            // HasIndex finds the index. The members that take or return its properties differ between EF Core 10 and 11.
+            entity.Metadata.RemoveIndex(entity.HasIndex(column.Name).Metadata);
             entity.HasIndex(spaceColumn, column.Name);
         }
     }
