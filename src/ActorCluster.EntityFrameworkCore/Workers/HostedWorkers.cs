@@ -8,14 +8,15 @@ namespace ActorCluster.EntityFrameworkCore.Workers;
 
 /// <summary>
 /// Runs a host's workers. They start after all hosted services, such as a node or a migration. They stop after the host's last requests
-/// and handlers, which may wait for a table.
+/// and handlers, which may wait for a table. Without the new defaults, the tables are <see cref="EarlyTables"/>.
 /// </summary>
-internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover handover)
+internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover handover, IServiceProvider services)
     : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
     private readonly List<Worker> _workers = [.. groups.SelectMany(group => group)];
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
+    private EarlyTables? _early;
 
     public bool IsAwaited => true;
 
@@ -43,11 +44,15 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
-        _running = Task.WhenAll(_workers.Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None)));
+        List<IAwaitedWorker> tables = NewDefaults.Of(services).StopsAfterRequests ? [] : [.. _workers.OfType<IAwaitedWorker>()];
+        var others = _workers.Where(worker => worker is not IAwaitedWorker table || !tables.Contains(table))
+            .Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None));
+        _early = new(tables);
+        _running = Task.WhenAll(others.Append(_early.RunAsync(_stop.Token)));
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => handover.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => _early?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 
     public async Task HandOverAsync(CancellationToken hostTimeout)
     {
@@ -71,5 +76,9 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>
-    public void Dispose() => _stop.Cancel();
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _early?.Dispose();
+    }
 }

@@ -8,7 +8,7 @@ namespace ActorCluster.Client.Hosting.Services;
 /// Stops a host's background work in order. A host first tells all hosted services that it is stopping, and then stops them from the last
 /// one registered, which is the web server. So the first of our services to be stopped knows that the requests have ended:
 /// <code>
-/// stopping   the instance turns unready. Without the new defaults, handlers and the worker stop now
+/// stopping   the instance turns unready. Without the new defaults, handlers, the worker and unawaited tables stop now
 /// stop       the web server finishes its requests; then handlers and the worker stop; then tables and the outbox
 /// stopped    an embedded node stops
 /// </code>
