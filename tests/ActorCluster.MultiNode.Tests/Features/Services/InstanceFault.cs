@@ -30,7 +30,7 @@ internal sealed record InstanceFault(
 
     public static IReadOnlyList<InstanceFault> All { get; } =
     [
-        new("frozen", Silent, Do(instance => instance.Freeze()), Do(instance => instance.Thaw())) { LeavesTransactionOpen = true },
+        new("frozen", Silent, (_, instance) => instance.FreezeAsync(), Do(instance => instance.Thaw())) { LeavesTransactionOpen = true },
         new("without its database", NoDatabase, Do(instance => instance.DatabaseLink.Refuse()), Do(MendLinkToDatabase))
         {
             AlertCause = "database",

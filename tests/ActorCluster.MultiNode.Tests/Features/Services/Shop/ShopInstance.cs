@@ -52,7 +52,12 @@ internal sealed partial class ShopInstance(string name, string node, string pool
         Id = LoggedId().Match(_program.Output).Groups["id"].Value;
     }
 
-    public void Freeze() => UnixSignal.Send(_program!.Id, UnixSignal.Stop);
+    /// <summary>The signal only wakes one thread. The others run on, and can end a transaction, until that one gets a core.</summary>
+    public Task FreezeAsync()
+    {
+        UnixSignal.Send(_program!.Id, UnixSignal.Stop);
+        return Eventually.HoldsAsync($"instance {name} has stopped", () => File.ReadAllText($"/proc/{_program.Id}/stat").Contains(") T "));
+    }
 
     public void Thaw() => UnixSignal.Send(_program!.Id, UnixSignal.Continue);
 
