@@ -39,8 +39,10 @@ internal static class LogFormat
     /// <summary>Release 0.11: refusals are declared, and work whose result is lost becomes a problem.</summary>
     public const int DeclaredOutcomes = 11;
 
-    /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
-    public const int Minimum = RunningWork;
+    /// <summary>
+    /// The latest format of the release before this. Every running member must know it, and the data keeps it until somebody needs more.
+    /// </summary>
+    public const int Minimum = Services;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
     public const int Known = DeclaredOutcomes;
@@ -62,13 +64,6 @@ internal static class LogFormat
         LogKind.LongTxn => LongTxns,
         LogKind.Actors => Actors,
         _ => First,
-    };
-
-    /// <summary>The latest format that has changed a kind's rules, or 0. The members try to agree on it before such an operation.</summary>
-    public static int ThatChanged(int kind) => kind switch
-    {
-        LogKind.KafkaChange or LogKind.SpacePlan => SafeDeployments,
-        _ => 0,
     };
 
     /// <summary>The kind that records the members' agreement on a format.</summary>

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
+using ActorCluster.Core.StateMachine;
 
 namespace ActorCluster.Core.Machine;
 
@@ -24,6 +25,19 @@ public sealed record FormatAgreed : OperationResult;
 internal sealed class FormatCursor(int format) : RecordCursor([block => block.Number(format)])
 {
     public override bool IsUnused { get; } = format == 0;
+
+    /// <summary>The format of a serialized state; 0 if it has none. The rows follow that block, and are not read.</summary>
+    public static int Find(IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        var block = blocks.FirstOrDefault(each => StateFormat.KindOf(each) >= StateFormat.Block.Format);
+        if (block.IsEmpty || StateFormat.KindOf(block) != StateFormat.Block.Format)
+        {
+            return 0;
+        }
+
+        var reader = new CompactReader(block[StateFormat.BlockHeaderSize..]);
+        return Read(ref reader);
+    }
 
     public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= LogFormat.Known
         ? (int)format

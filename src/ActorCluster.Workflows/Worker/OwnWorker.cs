@@ -19,7 +19,7 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     private readonly bool _isUsed = services.GetService<HostedWorker>() is not null;
 
-    public bool ClaimsWhenAsked => true;
+    public ClaimOrder ClaimOrder => ClaimOrder.TakesNames;
 
     public Task StartingAsync(CancellationToken cancellationToken) =>
         NewDefaults.Of(services).RequiresServicesOfActivities ? ActivityServices.RequireAsync(services) : Task.CompletedTask;

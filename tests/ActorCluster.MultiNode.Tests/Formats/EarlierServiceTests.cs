@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
+using ActorCluster.Core.Formats;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
@@ -16,7 +17,7 @@ using static ActorCluster.MultiNode.Tests.Formats.RecordedService;
 
 namespace ActorCluster.MultiNode.Tests.Formats;
 
-/// <summary>The cluster, archive and database of a service on 0.9.0: see record-service in ActorCluster.Tests/Formats.</summary>
+/// <summary>The cluster, archive and database of a service on 0.9.0 and 0.10.0: see record-service in ActorCluster.Tests/Formats.</summary>
 public sealed class EarlierServiceTests : IAsyncLifetime
 {
     private static readonly string[] Places = ["log", "snapshot"];
@@ -24,8 +25,7 @@ public sealed class EarlierServiceTests : IAsyncLifetime
     private readonly string _recorded = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
     private readonly ServedNode _node = new("n1", ServedNode.Member("n1") + "actorcluster.cluster-name = spec");
 
-    public Task InitializeAsync() =>
-        ZipFile.ExtractToDirectoryAsync(Path.Combine(AppContext.BaseDirectory, "Formats", "11", "service.zip"), _recorded);
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
@@ -34,11 +34,15 @@ public sealed class EarlierServiceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(Origin.Folder)]
-    [InlineData(Origin.Backup)]
-    [InlineData(Origin.Archive)]
-    public async Task The_workflows_the_check_and_the_parked_stream_go_on(Origin origin)
+    [InlineData(11, Origin.Folder)]
+    [InlineData(11, Origin.Backup)]
+    [InlineData(11, Origin.Archive)]
+    [InlineData(12, Origin.Folder)]
+    [InlineData(12, Origin.Backup)]
+    [InlineData(12, Origin.Archive)]
+    public async Task The_workflows_the_check_and_the_parked_stream_go_on(int recording, Origin origin)
     {
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(AppContext.BaseDirectory, "Formats", $"{recording}", "service.zip"), _recorded);
         await OpenAsync(origin);
         ConcurrentQueue<string> unloaded = [];
         using var host = BuildService(unloaded);
@@ -65,6 +69,7 @@ public sealed class EarlierServiceTests : IAsyncLifetime
             from grams in Enumerable.Range(1, 50) from place in Places select $"{place}-{grams}: {grams}",
             db.Parcels.OrderBy(parcel => parcel.Grams).ThenBy(parcel => parcel.Id).Select(parcel => $"{parcel.Id}: {parcel.Grams}"));
         await host.StopAsync();
+        Assert.False(_node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
     }
 
     private static IEnumerable<string> SignaturesIn(ParcelDb db) =>

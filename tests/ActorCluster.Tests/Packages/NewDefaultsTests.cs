@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
@@ -8,14 +7,11 @@ using Xunit;
 
 namespace ActorCluster.Tests.Packages;
 
-/// <summary>The last release's template, on today's packages, becomes a named service while it has payments in flight.</summary>
+/// <summary>The last release's template, on today's packages, names the latest defaults while it has payments in flight.</summary>
 [Collection(nameof(PackagesSpec))]
 [Long(TimeoutMinutes = 20)]
 public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
 {
-    private const string FirstRegistration = "services.AddAggregate<Order>();";
-    private const string AddedLine = """services.AddActorClusterService("orders", ReleaseDefaults.V0_10);""";
-
     /// <summary>
     /// Replaces the template's stand-in for another company, because that forgets its charges with the process. While the bank is down, a
     /// call hangs or fails. So some payments are in an activity, and the others wait for a retry.
@@ -23,17 +19,19 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
     private const string Bank = """
         public class Bank
         {
-            public async Task<bool> ChargeAsync(string idempotencyKey, uint total)
+            public async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
             {
                 var isDown = File.Exists("bank/down");
                 File.WriteAllText($"bank/{(isDown ? "missed" : "charged")}.{idempotencyKey}.{Guid.NewGuid():N}", "");
                 if (isDown && idempotencyKey.StartsWith("hanging"))
                 {
-                    await Task.Delay(Timeout.Infinite);
+                    await Task.Delay(Timeout.Infinite, stop);
                 }
 
                 return isDown ? throw new IOException("the bank is down") : true;
             }
+
+            public Task<bool> RefundAsync(string idempotencyKey, CancellationToken stop) => throw new NotSupportedException();
         }
         """;
 
@@ -63,24 +61,22 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
             await Task.WhenAll(InFlight.Select(PlaceAsync));
             await Eventually.HoldsAsync("each payment has called the bank", () => InFlight.All(order => CountCalls("missed", order) > 0));
             await Eventually.HoldsAsync("a failed call is repeated", () => CountCalls("missed", "failing-1") > 1);
-            Assert.Empty(await ListServicesAsync(cluster));
+            Assert.Equal("0.10", await EarliestReleaseOfAsync(cluster));
             await released.KillAsync();
         }
 
-        await AddLineAsync();
+        await NameLatestDefaultsAsync();
         File.Delete(Path.Combine(BankFolder, "down"));
         await using var named = await BuildAndStartAsync();
 
-        // That template places an order with a plain append, which the new defaults refuse.
-        var refused = await Assert.ThrowsAsync<HttpRequestException>(() => PlaceAsync("later"));
-        Assert.Equal(HttpStatusCode.InternalServerError, refused.StatusCode);
-        Assert.Empty(await cluster.Streams.ReadAsync("orders", "later").ToListAsync());
+        await PlaceAsync("later");
 
-        string[] orders = ["earlier", .. InFlight];
+        string[] orders = ["earlier", .. InFlight, "later"];
         await WhenPaidAsync(orders);
         var service = await Eventually.GetAsync("the service works", async () =>
             (await ListServicesAsync(cluster)).SingleOrDefault(each => each is { Name: "orders", State: "working" }));
-        Assert.Equal("0.10", Assert.Single(service.Instances).Defaults);
+        Assert.Equal("0.11", Assert.Single(service.Instances).Defaults);
+        Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
         await Assert.AllAsync(orders, async order =>
         {
             var events = await cluster.Streams.ReadAsync("orders", order).Select(each => each.Type).ToListAsync();
@@ -92,14 +88,17 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
     private static async Task<IReadOnlyList<ServiceReply>> ListServicesAsync(ActorClusterClient cluster) =>
         (await cluster.Calls.GetAsync(ServiceList.Path, CancellationToken.None)).Read<ServiceList>().Services;
 
+    private static async Task<string> EarliestReleaseOfAsync(ActorClusterClient cluster) =>
+        (await cluster.Calls.GetAsync(FormatStatus.Path, CancellationToken.None)).Read<FormatStatus>().EarliestRelease;
+
     private int CountCalls(string outcome, string order) => Directory.GetFiles(BankFolder, $"{outcome}.{order}.*").Length;
 
-    private async Task AddLineAsync()
+    private async Task NameLatestDefaultsAsync()
     {
         var file = Path.Combine(_folder, "Registration.cs");
         var source = await File.ReadAllTextAsync(file);
-        Assert.Contains(FirstRegistration, source);
-        await File.WriteAllTextAsync(file, source.Replace(FirstRegistration, $"{AddedLine}\n{FirstRegistration}"));
+        Assert.Contains("V0_10", source);
+        await File.WriteAllTextAsync(file, source.Replace("V0_10", "V0_11"));
     }
 
     private async Task<BackgroundProgram> BuildAndStartAsync()

@@ -74,6 +74,8 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
             return;
         }
 
+        var ofCluster = parts.FindAll(part => part.Stage == CheckStage.Format);
+        parts.RemoveAll(ofCluster.Contains);
         if (parts.Count == 0)
         {
             throw new InvalidOperationException("the host registers no aggregate, table, projection, handler or workflow");
@@ -106,6 +108,13 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
                 await TryAsync(part.Subject, space, () => part.RunAsync(run), cancellation).ConfigureAwait(false);
             }
 
+            _results.AddRange(run.Results);
+        }
+
+        foreach (var part in ofCluster)
+        {
+            var run = new CheckRun(cluster, space: null, sample, progress, cancellation);
+            await TryAsync(part.Subject, space: null, () => part.RunAsync(run), cancellation).ConfigureAwait(false);
             _results.AddRange(run.Results);
         }
 

@@ -11,6 +11,9 @@ internal enum CheckStage
     Aggregates,
     Handlers,
     Workflows,
+
+    /// <summary>It concerns the whole cluster, and runs once.</summary>
+    Format,
 }
 
 /// <summary>A registration's share of the check. It must only read.</summary>

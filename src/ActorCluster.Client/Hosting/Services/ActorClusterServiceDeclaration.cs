@@ -46,6 +46,11 @@ public static class ActorClusterServiceDeclaration
         services.AddSingleton(host => new ServiceIdentity(name, rules, options.With(host.GetService<IConfiguration>())));
         services.AddSingleton(_ => new ServiceClaims(new(name, [.. options.Agreements])));
         Handover.AddTo(services);
+        if (rules.NeededFormat > 0)
+        {
+            ServiceFormat.AddTo(services);
+        }
+
         services.AddSingleton<InstanceReporter>().AddSingleton<ServiceInstance>();
         services.AddHostedService(provider => provider.GetRequiredService<ServiceInstance>());
         services.AddHealthChecks().AddCheck<ServiceInstance>(HealthCheck, tags: ["ready"]);

@@ -16,15 +16,22 @@ internal interface IHostedWork
     /// <summary>How its parts do. Health checks and the instance's report both come from this. It makes no call to a database.</summary>
     Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation);
 
-    /// <summary>Whether <see cref="FindRefusalsAsync"/> also claims the names, so that it must be asked last.</summary>
-    bool ClaimsWhenAsked => false;
+    ClaimOrder ClaimOrder => ClaimOrder.Trial;
 
     /// <summary>Waits for the cluster's decision on its names.</summary>
-    /// <returns>A message for each name that another service owns.</returns>
+    /// <returns>A message for each refusal, such as a name that another service owns.</returns>
     Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation) => Task.FromResult<IEnumerable<string>>([]);
 
     /// <summary>Takes no further work, finishes what it has until the host's timeout, and leaves the rest to other instances.</summary>
     Task HandOverAsync(CancellationToken hostTimeout);
+}
+
+/// <summary>What <see cref="IHostedWork.FindRefusalsAsync"/> changes in the cluster. A start asks in this order, until a refusal.</summary>
+internal enum ClaimOrder
+{
+    Trial,
+    TakesNames,
+    Irreversible,
 }
 
 /// <summary>A part of an instance. Several results with the same kind and name describe one part.</summary>

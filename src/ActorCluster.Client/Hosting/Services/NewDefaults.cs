@@ -23,7 +23,7 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>A silent instance loses its workflows' items and its open transactions.</summary>
     public bool ExpiresSilence => Release >= ReleaseDefaults.V0_10;
 
-    /// <summary>Handlers and the worker stop after the web server has finished its requests, instead of before.</summary>
+    /// <summary>Handlers, the worker and tables stop after the web server has finished its requests, instead of before.</summary>
     public bool StopsAfterRequests => Release >= ReleaseDefaults.V0_10;
 
     /// <summary>The client refuses to change an aggregate without a decision, and to put a declared event into another topic.</summary>
@@ -47,6 +47,9 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
+
+    /// <summary>The log format that the service asks for; 0 if the nodes agree on its format by themselves.</summary>
+    public int NeededFormat => Release >= ReleaseDefaults.V0_11 ? (int)Release : 0;
 
     public static NewDefaults Of(IServiceProvider services) => services.GetService<NewDefaults>() ?? None;
 

@@ -21,13 +21,13 @@ internal sealed class ServiceInstance(
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <exception cref="InvalidOperationException">Another service owns one of this service's names.</exception>
+    /// <exception cref="InvalidOperationException">Another service owns one of this service's names, or the format is held.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(ClaimTimeout);
-        foreach (var part in work.OrderBy(each => each.ClaimsWhenAsked))
+        foreach (var part in work.OrderBy(each => each.ClaimOrder))
         {
             var refusals = await FindRefusalsAsync(part, timeout.Token).ConfigureAwait(false);
             if (string.Join(Environment.NewLine, refusals) is { Length: > 0 } message)

@@ -37,15 +37,21 @@ internal static class StatusCommand
             var hasLeader = rows.Any(row => row.Leader.Length > 0);
             var (services, servicesProblem) = hasLeader ? await TryGetAsync<ServiceList>(client, ServiceList.Path, cancellation) : default;
             var (tables, tablesProblem) = hasLeader ? await TryGetAsync<TableList>(client, TableList.Path, cancellation) : default;
+            var (format, _) = hasLeader ? await TryGetAsync<FormatStatus>(client.InSpace(null), FormatStatus.Path, cancellation) : default;
             if (parsed.GetValue(output) == "json")
             {
-                var status = new { members = rows.Select(JsonOf), services = services?.Services, tables = tables?.Tables };
+                var status = new { members = rows.Select(JsonOf), services = services?.Services, tables = tables?.Tables, format };
                 Stdio.Out.WriteLine(JsonSerializer.Serialize(status, JsonSerializerOptions.Web));
             }
             else
             {
                 Tables.Print(Columns, rows, CellsOf);
                 PrintNotes(rows);
+                if (format is not null)
+                {
+                    Stdio.Out.WriteLine(PlainText.OneLine(format.Describe()));
+                }
+
                 if (client.Space is not (null or "default"))
                 {
                     Stdio.Out.WriteLine($"These figures are the default space's. For {client.Space}, add --watch, or run 'space list'.");

@@ -28,6 +28,7 @@ internal sealed class StatusFeature : ServedFeature
         {
             SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),
             Projections = replica.Positions.Initial,
+            HoldsFormat = replica.Node.Settings.HoldsLogFormat,
             Zone = replica.Node.Settings.Spaces.Zone,
             Leader = replica.View.Member.Leader?.Name,
         });

@@ -22,7 +22,7 @@ internal sealed class MembersFeature : ServedFeature
                 RejoinAdmission.Question, async (request, asker) => await admission.AnswerAsync(request, asker.Address));
         }
 
-        new FormatSurvey(replica.Formats, replica.View, replica.Fault, replica.Scope.Log).Start(replica.Background);
+        new FormatSurvey(replica.Formats, replica.View, replica.Fault).Start(replica.Background);
     }
 
     public override void Declare(RouteTable routes) => ClusterService.Declare(routes.Grpc(

@@ -96,10 +96,7 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
         }
 
         var expired = board.InstancesOf(instance.Service).Where(each => each.HasExpired).Select(each => each.Id).ToArray();
-
-        // A node of release 0.9 passes no report on, so beside one an instance may only seem silent.
-        var isSure = expired.Length > 0 && await log.IsSupportedAsync(context.RequestAborted);
-        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], isSure ? expired : [], board.VersionsBeside(instance));
+        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance));
         await HttpReplies.WriteAsync(context, accepted);
     }
 

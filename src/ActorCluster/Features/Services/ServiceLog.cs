@@ -1,6 +1,8 @@
 using System.Buffers;
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Spaces;
@@ -13,9 +15,8 @@ namespace ActorCluster.Services;
 
 /// <summary>The operations on services in one space's log. Thread-safe.</summary>
 /// <param name="replica">The space's log.</param>
-/// <param name="canUse">Whether all members can apply a log format.</param>
 /// <param name="time">The time of day.</param>
-internal sealed class ServiceLog(IReplica replica, Func<int, CancellationToken, ValueTask<bool>> canUse, TimeProvider time)
+internal sealed class ServiceLog(IReplica replica, TimeProvider time)
 {
     private const int MaxAgreements = 100;
 
@@ -34,8 +35,7 @@ internal sealed class ServiceLog(IReplica replica, Func<int, CancellationToken, 
             agreement is { Service: not null, Names: { } listed } && listed.All(name => name is not null);
     }
 
-    /// <summary>False while a member runs release 0.9.</summary>
-    public ValueTask<bool> IsSupportedAsync(CancellationToken cancellation) => canUse(LogFormat.ThatAdded(LogKind.Service), cancellation);
+    public static FormatNeed NeedOf(string service, AuditCaller caller) => new($"service {service}", caller);
 
     /// <summary>Writes only if the claim changes an owner. Services repeat their claims every few seconds.</summary>
     /// <exception cref="CommandFailedException">Another service owns a name, or the claim is invalid.</exception>
@@ -48,16 +48,16 @@ internal sealed class ServiceLog(IReplica replica, Func<int, CancellationToken, 
     }
 
     /// <summary>Writes only if the declaration changes a period.</summary>
-    /// <returns>False if the space has not taken it, as during a pause or an upgrade.</returns>
+    /// <returns>False if the space has not taken it, as during a pause.</returns>
     public async Task<bool> TryDeclareAsync(KeepWorkflows declaration, ReadDemand level, CancellationToken cancellation) =>
         (await AskAsync<ClaimStatus>(new KeepWorkflowsQuery(declaration), level, cancellation)).IsStored
-        || (await IsSupportedAsync(cancellation) && (await SubmitAsync(declaration, cancellation)).Failure is null);
+        || (await SubmitAsync(declaration, cancellation)).Failure is null;
 
-    /// <summary>For a change that its service repeats. A full or paused space, or an upgrade, must not keep that from its work.</summary>
+    /// <summary>For a change that its service repeats. A full or paused space must not keep that from its work.</summary>
     /// <exception cref="CommandFailedException">The rules have rejected the change.</exception>
     public async Task TryStoreAsync(ServiceOperation operation, CancellationToken cancellation)
     {
-        var answer = await IsSupportedAsync(cancellation) ? await SubmitAsync(operation, cancellation) : null;
+        var answer = await SubmitAsync(operation, cancellation);
         if (answer is { Index: > 0, Failure.Code: Code.Conflict or Code.Invalid })
         {
             throw new CommandFailedException(answer.Failure);

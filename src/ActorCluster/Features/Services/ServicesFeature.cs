@@ -16,7 +16,7 @@ internal sealed class ServicesFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        var log = replica.Services.Add(new ServiceLog(replica, replica.Formats.CanUseAsync, replica.Time));
+        var log = replica.Services.Add(new ServiceLog(replica, replica.Time));
         if (!replica.IsDefault)
         {
             return;
@@ -35,6 +35,7 @@ internal sealed class ServicesFeature : ServedFeature
     {
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
+        FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }

@@ -65,7 +65,7 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     private static TaskHubService HubOf(Replica replica) => new(
         replica.WorkflowService, replica.View,
-        headers => NamedWorker.Of(headers, replica.ServiceLog, replica.ServiceBoard, replica.UpkeepTime));
+        context => NamedWorker.Of(context, replica.ServiceLog, replica.Formats, replica.ServiceBoard, replica.UpkeepTime));
 
     private static InstanceEndpoint InstancesOf(Replica replica) => new(replica.WorkflowService, replica.Gate);
 

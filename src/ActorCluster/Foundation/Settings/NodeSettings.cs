@@ -51,6 +51,8 @@ public sealed record NodeSettings(
 
     internal TimeSpan TrustedClockJump { get; init; }
 
+    internal bool HoldsLogFormat { get; init; }
+
     /// <summary>The address of a trace, with <c>{traceId}</c> for its ID; empty for none.</summary>
     internal string TraceUrl { get; init; } = "";
 

@@ -57,6 +57,7 @@ internal static partial class NodeSettingsReader
         {
             ListenHost = ReadListenHost(reader),
             TrustedClockJump = reader.Duration("trusted-clock-jump", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),
+            HoldsLogFormat = reader.Switch("hold-log-format"),
             TraceUrl = reader.Text("trace-url", "must be empty, or an http or https URL that contains {traceId}", IsTraceUrl),
             Memory = reader.Section("memory", MemorySettings.Read),
             Keys = reader.Section("keys", ReadKeys),

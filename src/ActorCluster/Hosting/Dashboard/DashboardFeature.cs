@@ -73,7 +73,7 @@ internal sealed class DashboardFeature : ServedFeature
     private static PageApi ApiOf(Replica replica) => new(replica, replica.View.Auth, replica.Gate, replica.Group, replica.PeerCalls);
 
     private static PageOverview OverviewOf(Replica replica) => new(
-        replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Plan,
+        replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Plan, replica.Formats,
         viewer => replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica, viewer)));
 
     private static PageWork WorkOf(Replica replica) => new(

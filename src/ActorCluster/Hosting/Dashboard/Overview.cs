@@ -15,6 +15,9 @@ internal sealed record Overview(
     /// <summary>Whether the dashboard offers the tab of spaces.</summary>
     public bool HasSpaces { get; init; }
 
+    /// <summary>To which release the data can return, as a sentence. Null while this node knows no leader, and so may be behind.</summary>
+    public string? Rollback { get; init; }
+
     public BackupAges Backups => BackupAges.Merge([.. Members.Select(member => member.Report?.Backups)]);
 
     public static Overview Of(

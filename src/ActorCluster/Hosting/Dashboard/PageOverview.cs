@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Admission;
 using ActorCluster.Health;
 using ActorCluster.Http;
 using ActorCluster.Peers;
@@ -10,7 +11,8 @@ namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
 internal sealed class PageOverview(
-    ReplicaGroup group, IPeerCalls peers, NodeView view, AccessGate gate, PlanView plan, Func<Viewer, IEnumerable<Concern>> clusterConcerns)
+    ReplicaGroup group, IPeerCalls peers, NodeView view, AccessGate gate, PlanView plan, FormatGate formats,
+    Func<Viewer, IEnumerable<Concern>> clusterConcerns)
 {
     public async Task ReadAsync(HttpContext context)
     {
@@ -22,7 +24,8 @@ internal sealed class PageOverview(
             .Select(report => gate.HidesDetails(context) ? report.WithoutReasons() : report)
             .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee)] });
         var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), clusterConcerns(viewer));
-        overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0 };
+        var rollback = view.Member.Leader is null ? null : formats.Status.Describe();
+        overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0, Rollback = rollback };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }
 }

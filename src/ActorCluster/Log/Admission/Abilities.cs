@@ -15,6 +15,9 @@ internal sealed record Abilities(int LogFormat, long Applied)
     /// <summary>The names of the saga definitions that it would run as the leader. Null while it stops.</summary>
     public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
 
+    /// <summary>Whether its settings keep the data at the previous release's format.</summary>
+    public bool HoldsFormat { get; init; }
+
     /// <summary>Its failure domain. Empty if it has none.</summary>
     public string Zone { get; init; } = "";
 

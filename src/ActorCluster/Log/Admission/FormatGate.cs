@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using ActorCluster.Audit;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Legacy.Admission;
@@ -10,9 +12,9 @@ namespace ActorCluster.Admission;
 
 /// <summary>
 /// Keeps entries out of the log that a member would skip or apply differently. Before the first command that needs a
-/// <see cref="LogFormat"/>, the log records the latest format that all members know. No node can return to an earlier release afterwards.
-/// While a member is older, such a command is refused. A command whose rules the format only changes passes with its earlier meaning.
-/// For a silent member its last answer counts. Safe for use by many threads at once.
+/// <see cref="LogFormat"/>, the log records the members' agreement on that format, and on no later one. So the previous release can open
+/// the data until somebody needs <see cref="LogFormat.Known"/>. While a member is older or holds the format, that need is refused. For a
+/// silent member its last answer counts. Safe for use by many threads at once.
 /// </summary>
 /// <param name="peers">Asks the members for their formats.</param>
 /// <param name="agreed">The format of the last agreement that this node has applied, or 0.</param>
@@ -26,12 +28,36 @@ internal sealed class FormatGate(
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<NodeId, Abilities> _answers = [];
+    private readonly Dictionary<int, Task<bool>> _attempts = [];
     private Task _survey = Task.CompletedTask;
-    private Task<int> _attempt = Task.FromResult(0);
+
+    /// <summary>The members that have blocked an agreement. Requests do not ask them again until a survey finds them ready.</summary>
     private volatile NodeId[] _blockers = [];
 
-    /// <summary>For a named space, the default space's gate. A space goes no further, because it can move to any node.</summary>
+    /// <summary>For a named space, the default space's gate. That agrees first, because a space can move to any node.</summary>
     public FormatGate? Cluster { get; init; }
+
+    /// <summary>Records who has ended the way back to the previous release. Null in a named space.</summary>
+    public FormatAudit? Audit { get; init; }
+
+    /// <summary>Whether this node has applied any agreement.</summary>
+    public bool HasAgreement => Agreed > 0;
+
+    /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
+    public IReadOnlyList<NodeId> Unsupported => HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
+
+    /// <summary>The format that the data has or may get without a request, and the members that keep it there by their last answers.</summary>
+    public FormatStatus Status
+    {
+        get
+        {
+            var below = HasAgreedOn(LogFormat.Known) ? [] : MembersBelow(LogFormat.Known);
+            var holders = Array.FindAll(below, member => _answers.GetValueOrDefault(member)?.HoldsFormat == true);
+            return new(Math.Max(Agreed, Minimum), LogFormat.Known, NamesOf(holders), NamesOf(below.Except(holders)));
+
+            static string[] NamesOf(IEnumerable<NodeId> members) => [.. members.Select(member => member.Name).Order(StringComparer.Ordinal)];
+        }
+    }
 
     /// <summary>
     /// The lowest format that the members agree on. A member that has never answered is assumed to know it. If that member does not, it
@@ -39,40 +65,30 @@ internal sealed class FormatGate(
     /// </summary>
     private static int Minimum => LogFormat.Minimum;
 
-    /// <summary>Whether this node has applied any agreement.</summary>
-    public bool HasAgreement => Agreed > 0;
-
-    /// <summary>Whether this node has applied the agreement on its latest format.</summary>
-    public bool IsUpToDate => IsOpenFor(LogFormat.Known);
-
-    /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
-    public IReadOnlyList<NodeId> Unsupported => IsOpenFor(Minimum) ? [] : MembersBelow(Minimum);
-
-    /// <summary>The members that have blocked an agreement. Requests do not ask them again until a survey finds them upgraded.</summary>
-    public IReadOnlyList<NodeId> Blockers => _blockers;
-
     private int Agreed => agreed();
 
-    private int Ceiling => Cluster is null ? LogFormat.Known : Math.Max(Cluster.Agreed, Minimum);
+    private NodeId[] Members => [peers.Self, .. peers.Others];
+
+    /// <summary>Only looks. Work that no user has asked for calls this, because <see cref="CanUseAsync"/> can end the way back.</summary>
+    public bool HasAgreedOn(int format) => format <= Agreed;
 
     /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
-    public bool IsOpenFor(ParsedCommand command) => IsUpToDate || IsOpenFor(Math.Max(RequiredBy(command), PreferredBy(command)));
+    public bool IsOpenFor(ParsedCommand command) => HasAgreedOn(Math.Max(command.Format, Minimum)) || UnagreedLog.MayTake(command);
 
     /// <returns>The refusal; null if the command may enter the log.</returns>
     public async Task<Answer?> AdmitAsync(ParsedCommand command, CancellationToken token)
     {
+        if (IsOpenFor(command))
+        {
+            return null;
+        }
+
         try
         {
-            var required = RequiredBy(command);
-            if (!await CanUseAsync(required, token))
-            {
-                var older = (required > Cluster?.Agreed ? Cluster : this).MembersBelow(required);
-                var names = older.Length > 0 ? string.Join(", ", older) : "some members";
-                return Failures.Of(Failure.Types.Code.Unavailable, $"this needs a later release at {names}: upgrade or start them first");
-            }
-
-            await CanUseAsync(PreferredBy(command), token);
-            return null;
+            var newest = command.Operations.MaxBy(operation => operation.Kind.Format).Value;
+            var need = new FormatNeed($"operation {newest.GetType().Name}", AuditedCall.Current?.Caller);
+            var refusal = await RequireAsync(Math.Max(command.Format, Minimum), need, token);
+            return refusal is null ? null : Failures.Of(Failure.Types.Code.Unavailable, refusal);
         }
         catch (ReadUnavailableException alone)
         {
@@ -80,19 +96,31 @@ internal sealed class FormatGate(
         }
     }
 
+    /// <summary>As <see cref="RequireAsync"/>, for a caller that has its own refusal.</summary>
+    public async ValueTask<bool> CanUseAsync(int format, CancellationToken token) =>
+        HasAgreedOn(format) || await RequireAsync(format, new("a new feature", AuditedCall.Current?.Caller), token) is null;
+
     /// <summary>
-    /// Whether the members can apply a format. The first call that finds this records the agreement. From then on every node answers at
-    /// once, also after a restart and while members are down.
+    /// Makes the members agree on a format, unless they have. From then on every node answers at once, also after a restart and while
+    /// members are down.
     /// </summary>
+    /// <returns>Why they cannot; null if they have agreed.</returns>
     /// <exception cref="ReadUnavailableException">Nothing is recorded yet, and no majority answers.</exception>
-    public async ValueTask<bool> CanUseAsync(int format, CancellationToken token)
+    public async ValueTask<string?> RequireAsync(int format, FormatNeed need, CancellationToken token)
     {
-        if (IsOpenFor(format) || format > Ceiling)
+        if (HasAgreedOn(format))
         {
-            return IsOpenFor(format);
+            return null;
         }
 
-        return !Array.Exists(_blockers, member => IsBelow(member, format)) && await AttemptOnceAsync().WaitAsync(token) >= format;
+        var target = Math.Max(format, Minimum);
+        if (Cluster is not null && await Cluster.RequireAsync(target, need, token) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var isBlocked = Array.Exists(_blockers, member => IsBelow(member, target));
+        return !isBlocked && await AttemptOnceAsync(target, need).WaitAsync(token) ? null : RefusalOf(target);
     }
 
     /// <summary>Asks the members that may lack the latest format. Call it regularly: a member may be down when it matters.</summary>
@@ -105,72 +133,109 @@ internal sealed class FormatGate(
 
         async Task AskAgainAsync()
         {
-            await AskAsync([.. peers.Others.Where(member => LastFormatOf(member) is null or < LogFormat.Known)]);
+            await AskAsync(MembersBelow(LogFormat.Known));
             _blockers = _blockers.Length > 0 ? MembersBelow(LogFormat.Known) : _blockers;
         }
     }
 
-    private static int PreferredBy(ParsedCommand command)
+    /// <summary>The current <see cref="Status"/>. A member may have returned to an earlier release, or begun to hold the format.</summary>
+    /// <exception cref="ReadUnavailableException">No majority answers.</exception>
+    public async Task<FormatStatus> ReadStatusAsync()
     {
-        var format = 0;
-        foreach (var operation in command.Operations)
-        {
-            format = Math.Max(format, LogFormat.ThatChanged(operation.Kind.Number));
-        }
-
-        return format;
+        await catchUp();
+        await AskAsync(HasAgreedOn(LogFormat.Known) ? [] : Members);
+        return Status;
     }
 
-    private static int RequiredBy(ParsedCommand command) => UnagreedLog.MayTake(command) ? 0 : Math.Max(command.Format, Minimum);
+    private string RefusalOf(int format)
+    {
+        var status = Status;
+        if (format > Minimum && status.HeldBy.Length > 0)
+        {
+            return $"this needs log format {format}, but {status.Hold}";
+        }
 
-    private bool IsOpenFor(int format) => format <= Agreed;
+        var names = MembersBelow(format) is [_, ..] older ? string.Join(", ", older) : "some members";
+        return $"this needs a later release at {names}: upgrade or start them first";
+    }
 
-    /// <summary>After a space's first agreement, which needs answers with the members' read models, the cluster speaks for them.</summary>
-    private int? LastFormatOf(NodeId member) =>
-        Cluster is not null && HasAgreement ? Ceiling : _answers.GetValueOrDefault(member)?.LogFormat;
+    private bool IsBelow(NodeId member, int format) => _answers.GetValueOrDefault(member) switch
+    {
+        null => format > Minimum,
+        { HoldsFormat: true } => format > Minimum,
+        var abilities => format > abilities.LogFormat,
+    };
 
-    private bool IsBelow(NodeId member, int format) => (LastFormatOf(member) ?? Minimum) < format;
+    private NodeId[] MembersBelow(int format) => Array.FindAll(Members, member => IsBelow(member, format));
 
-    private NodeId[] MembersBelow(int format) => [.. peers.Others.Where(member => IsBelow(member, format))];
-
-    private Task<int> AttemptOnceAsync()
+    private Task<bool> AttemptOnceAsync(int format, FormatNeed need)
     {
         lock (_gate)
         {
-            return _attempt = _attempt.IsCompleted ? AttemptAsync() : _attempt;
+            if (_attempts.GetValueOrDefault(format) is not { IsCompleted: false } attempt)
+            {
+                attempt = AttemptAsync(format, need);
+                _attempts[format] = attempt;
+            }
+
+            return attempt;
         }
     }
 
-    /// <returns>The format that is agreed afterwards.</returns>
-    private async Task<int> AttemptAsync()
+    /// <returns>Whether the format is agreed afterwards.</returns>
+    private async Task<bool> AttemptAsync(int format, FormatNeed need)
     {
         await catchUp();
-        if (Agreed >= Ceiling || (Cluster is not null && !await Cluster.CanUseAsync(Minimum, CancellationToken.None)))
+        if (HasAgreedOn(format))
         {
-            return Agreed;
+            return true;
         }
 
-        // All members are asked again, because one may have returned to an earlier release.
-        await AskAsync([peers.Self, .. peers.Others]);
-        for (var round = 1; round < MaxRounds; round++)
+        // The cluster speaks for the members of a space. Only a space's first agreement needs their answers, for their read models.
+        if (Cluster is null || !HasAgreement)
         {
-            await AskAsync([.. peers.Others.Where(member => LastFormatOf(member) is null)]);
+            await AskAllAsync();
         }
 
-        _blockers = MembersBelow(LogFormat.Known);
-        var common = peers.Others.Select(member => LastFormatOf(member) ?? Minimum).Append(Ceiling).Min();
-        if (common < Minimum || Agreed >= common)
+        if (Cluster is null)
         {
-            return Agreed;
+            _blockers = MembersBelow(LogFormat.Known);
+            if (MembersBelow(format).Length > 0)
+            {
+                return false;
+            }
         }
 
-        return (await record(AgreementOn(common))).Failure is { } failure
-            ? throw new ReadUnavailableException($"nothing was applied: the members could not agree on a log format ({failure.Code})")
-            : common;
+        if (!HasAgreedOn(format))
+        {
+            await RecordAsync(format, need);
+        }
+
+        return true;
+    }
+
+    private async Task RecordAsync(int format, FormatNeed need)
+    {
+        var audited = format > Minimum ? Audit?.Prepare(format, need) : null;
+        var operations = AgreementOn(format);
+        if (audited is not null)
+        {
+            operations.Add(WireOperations.Of(audited));
+        }
+
+        if ((await record([.. operations])).Failure is { } failure)
+        {
+            throw new ReadUnavailableException($"nothing was applied: the members could not agree on a log format ({failure.Code})");
+        }
+
+        if (audited is not null)
+        {
+            Audit!.Log(format, audited);
+        }
     }
 
     /// <summary>The first agreement names every member's read models, so that retention waits for them from its first event on.</summary>
-    private Machine.Wire.Operation[] AgreementOn(int format) =>
+    private List<Machine.Wire.Operation> AgreementOn(int format) =>
     [
         WireOperations.Of(LogFormat.AgreementOn(format), new Events.Wire.Nothing()),
         .. from member in peers.Others.Append(peers.Self)
@@ -178,6 +243,16 @@ internal sealed class FormatGate(
            where !HasAgreement && projections is not null
            select EventKinds.Projections(member.Name, projections),
     ];
+
+    /// <summary>All members are asked again, because one may have returned to an earlier release.</summary>
+    private async Task AskAllAsync()
+    {
+        await AskAsync(Members);
+        for (var round = 1; round < MaxRounds; round++)
+        {
+            await AskAsync([.. peers.Others.Where(member => !_answers.ContainsKey(member))]);
+        }
+    }
 
     private Task AskAsync(NodeId[] members) => Task.WhenAll(members.Select(async member =>
     {

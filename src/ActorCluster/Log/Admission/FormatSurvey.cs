@@ -1,30 +1,30 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Formats;
-using Akka.Event;
 
 namespace ActorCluster.Admission;
 
 /// <summary>
 /// Learns the members' releases from the start on, until the log records that all know the latest format. Stops this node if a member's
-/// release is too old to run beside it.
+/// release is too old to run beside it. By itself, it makes the members agree only on the previous release's format.
 /// </summary>
-internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fault, ILoggingAdapter log)
+internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fault)
 {
     private const int EntriesBeforeAgreement = 10_000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private bool _hasWarned;
-
-    /// <summary>Without an agreement, large batches are written twice, and a member that stops later can block new features.</summary>
+    /// <summary>Without an agreement, large batches are written twice.</summary>
     private bool IsAgreementDue => gate.HasAgreement || view.Counts?.HasHadBatches == true
         || view.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
+
+    /// <summary>For the latest format, a named space relies on the answers in the default space.</summary>
+    private bool IsDone => gate.HasAgreedOn(gate.Cluster is null ? LogFormat.Known : LogFormat.Minimum);
 
     public void Start(BackgroundRunner runner) => runner.Add(new("the survey of the members' releases", TaskRole.ServingReplica, RunAsync));
 
     public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
-        if (gate.IsUpToDate)
+        if (IsDone)
         {
             return NextRun.WhenWoken;
         }
@@ -39,17 +39,9 @@ internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fau
             return NextRun.WhenWoken;
         }
 
-        if (IsAgreementDue && view.Member.LeaderRules is not null && await gate.CanUseAsync(LogFormat.Minimum, cancellation))
+        if (IsAgreementDue && view.Member.LeaderRules is not null)
         {
-            await gate.CanUseAsync(LogFormat.Known, cancellation);
-        }
-
-        if (!_hasWarned && gate is { IsUpToDate: false, Blockers: [_, ..] blockers })
-        {
-            _hasWarned = true;
-            log.Warning(
-                "The log follows the rules of the earlier release until these members answer with this one: {0}.",
-                string.Join(", ", blockers));
+            await gate.CanUseAsync(LogFormat.Minimum, cancellation);
         }
 
         return NextRun.After(Interval);

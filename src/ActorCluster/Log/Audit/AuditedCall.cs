@@ -29,6 +29,8 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
 
     public AuditTrail Trail => trail;
 
+    public AuditCaller Caller => findCaller();
+
     public AuditedChange? Declared { get; private set; } = declared;
 
     /// <summary>Whether the action has one record of its own, so that its commands get none.</summary>

@@ -61,6 +61,10 @@ internal sealed record RestoreSource(
             Spaces = BackupSpaces.In(backup.SideBlocks()),
         };
 
+    /// <summary>The log format of the state; 0 before the members' first agreement.</summary>
+    /// <exception cref="FormatException">This release does not know it.</exception>
+    public int ReadFormat() => FormatCursor.Find(Blocks.TakeWhile(block => !SideRecord.IsOne(block)));
+
     /// <summary>The state with its revision raised and all earlier revisions compacted; for 0, the unchanged state.</summary>
     /// <exception cref="FormatException">The amount is negative or too large.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> BumpedBy(long revisions) => revisions switch

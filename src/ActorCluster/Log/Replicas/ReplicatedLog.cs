@@ -152,6 +152,7 @@ internal sealed class ReplicatedLog : IReplica
             agreement => Requests.ExecuteAsync(CommandBytes.Of(node.Time.GetUtcNow(), agreement), CancellationToken.None, isStrict: true))
         {
             Cluster = replica.IsDefault ? null : node.Default.Formats,
+            Audit = replica.IsDefault ? new(replica.Audit, replica.Scope.Log) : null,
         };
         var room = new StorageLimits(
             Disk,

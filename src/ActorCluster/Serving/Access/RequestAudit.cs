@@ -18,6 +18,10 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
 {
     public LoginAudit Logins => logins;
 
+    public static AuditCaller CallerOf(HttpContext context) => OwnCaller.HasSent(context)
+        ? AuditCaller.Host
+        : LoginAudit.CallerOf(context.Features.Get<Login>(), context.Connection.RemoteIpAddress, ProtocolOf(context));
+
     /// <summary>Answers a request whose route is audited.</summary>
     public async Task RunAsync(HttpContext context, Route route, Func<Task> answer)
     {
@@ -88,10 +92,6 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
         var change = call?.Declared ?? new(AuditedChange.Access, NameOf(context.Request));
         trail.AddThrottled(trail.Create(CallerOf(context), change, AuditOutcome.Denied, reason));
     }
-
-    private static AuditCaller CallerOf(HttpContext context) => OwnCaller.HasSent(context)
-        ? AuditCaller.Host
-        : LoginAudit.CallerOf(context.Features.Get<Login>(), context.Connection.RemoteIpAddress, ProtocolOf(context));
 
     private static string ProtocolOf(HttpContext context) => GrpcEndpoint.IsGrpc(context.Request) ? "grpc" : "http";
 

@@ -17,7 +17,7 @@ public sealed class FormatSurveyTests
             () => 0,
             () => Task.CompletedTask,
             _ => throw new InvalidOperationException("an agreement was recorded"));
-        var survey = new FormatSurvey(gate, replica.View, replica.Fault, replica.Scope.Log);
+        var survey = new FormatSurvey(gate, replica.View, replica.Fault);
 
         await survey.RunAsync(default);
         Assert.Null(replica.Fault.Failure);

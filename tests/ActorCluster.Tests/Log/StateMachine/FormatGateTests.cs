@@ -16,6 +16,7 @@ public sealed class FormatGateTests
     private static readonly Operation Actors = new() { Actors = new() };
     private static readonly Operation LongTxn = WireOperations.Of(LogKind.LongTxn, []);
     private static readonly Operation KafkaChange = ActorCluster.Events.KafkaKinds.ToWire(new Core.Kafka.NewProducer());
+    private static readonly Operation Latest = WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), []);
     private static readonly Operation Append = new() { Publish = new() { ExpectedLastOffset = 0 } };
 
     private readonly List<string> _log = [];
@@ -23,6 +24,7 @@ public sealed class FormatGateTests
     private int? _formatOfPeer = LogFormat.Known;
     private int _agreed;
     private bool _isCutOff;
+    private bool _peerHolds;
 
     public FormatGateTests() => _gate = GateOf(() => _agreed, cluster: null);
 
@@ -108,18 +110,56 @@ public sealed class FormatGateTests
     }
 
     [Fact]
-    public async Task A_space_follows_the_format_of_the_cluster_also_while_a_member_is_down()
+    public async Task The_members_agree_on_no_later_format_than_a_command_needs()
     {
-        var clusterFormat = LogFormat.Minimum;
-        var cluster = GateOf(() => clusterFormat, cluster: null);
-        var space = GateOf(() => _agreed, cluster);
-        Assert.True(await space.CanUseAsync(LogFormat.Minimum, default));
-        Assert.False(await space.CanUseAsync(LogFormat.Known, default));
+        await _gate.SurveyAsync();
+        await SendAsync(KafkaChange);
+        Assert.Equal(LogFormat.Minimum, _agreed);
 
-        clusterFormat = LogFormat.Known;
-        _formatOfPeer = null;
-        Assert.True(await GateOf(() => _agreed, cluster).CanUseAsync(LogFormat.Known, default));
+        await SendAsync(Latest);
         Assert.Equal(LogFormat.Known, _agreed);
+        Assert.Equal(["agreement", "command", "agreement", "command"], _log);
+    }
+
+    [Fact]
+    public async Task A_member_that_begins_to_hold_the_format_refuses_only_the_latest_one_until_it_lets_go()
+    {
+        await _gate.SurveyAsync();
+        _peerHolds = true;
+        Assert.Contains("hold-log-format of n2", (await SendAsync(Latest)).Failure.Message);
+        Assert.Null((await SendAsync(KafkaChange)).Failure);
+        Assert.Equal(LogFormat.Minimum, _agreed);
+
+        _formatOfPeer = null;
+        await _gate.SurveyAsync();
+        Assert.Contains("hold-log-format of n2", (await SendAsync(Latest)).Failure.Message);
+
+        _formatOfPeer = LogFormat.Known;
+        _peerHolds = false;
+        await _gate.SurveyAsync();
+        Assert.Null((await SendAsync(Latest)).Failure);
+    }
+
+    [Fact]
+    public async Task A_space_takes_the_format_of_the_cluster_only_when_it_needs_it_also_while_a_member_is_down()
+    {
+        _formatOfPeer = null;
+        var space = GateOf(() => _agreed, GateOf(() => LogFormat.Known, cluster: null));
+
+        Assert.True(await space.CanUseAsync(LogFormat.CheckedOutcomes, default));
+        Assert.Equal(LogFormat.Minimum, _agreed);
+        Assert.True(await space.CanUseAsync(LogFormat.Known, default));
+        Assert.Equal(LogFormat.Known, _agreed);
+    }
+
+    [Fact]
+    public async Task The_cluster_agrees_before_a_space_does()
+    {
+        var space = GateOf(() => LogFormat.Minimum, GateOf(() => LogFormat.Minimum, cluster: null));
+
+        Assert.True(await space.CanUseAsync(LogFormat.Known, default));
+
+        Assert.Equal(["agreement", "agreement"], _log);
     }
 
     [Fact]
@@ -128,7 +168,7 @@ public sealed class FormatGateTests
         _formatOfPeer = LogFormat.Minimum;
         var cluster = GateOf(() => LogFormat.Minimum, cluster: null);
         await cluster.SurveyAsync();
-        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), [])));
+        var latest = Admitted.Of(CommandBytes.Of(Latest));
         Assert.Contains("n2: upgrade", (await GateOf(() => _agreed, cluster).AdmitAsync(latest, default))!.Failure.Message);
     }
 
@@ -144,7 +184,7 @@ public sealed class FormatGateTests
     }
 
     private FormatGate GateOf(Func<int> agreed, FormatGate? cluster) => new(
-        new FakePeers((member, _) => (member == "n1" ? LogFormat.Known : _formatOfPeer) is { } own ? new Abilities(own, 0) : null, "n2"),
+        new FakePeers((member, _) => member == "n1" ? new Abilities(LogFormat.Known, 0) : AbilitiesOfPeer(), "n2"),
         agreed,
         () => _isCutOff ? throw new ReadUnavailableException("no leader") : Task.CompletedTask,
         agreement =>
@@ -155,6 +195,8 @@ public sealed class FormatGateTests
     {
         Cluster = cluster,
     };
+
+    private Abilities? AbilitiesOfPeer() => _formatOfPeer is { } format ? new(format, 0) { HoldsFormat = _peerHolds } : null;
 
     private async Task<Answer> SendAsync(Operation operation)
     {

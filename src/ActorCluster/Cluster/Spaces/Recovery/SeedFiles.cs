@@ -142,10 +142,11 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
 
         /// <summary>Checks the file, raises its revision, and makes it survive a power cut.</summary>
         /// <exception cref="FormatException">It is damaged, or the amount is out of range.</exception>
-        /// <returns>The time of its last write; null if it records none.</returns>
-        public async Task<DateTimeOffset?> CompleteAsync(long bumpRevision)
+        /// <returns>The time of its last write, which is null if it records none, and its log format.</returns>
+        public async Task<(DateTimeOffset? LastWrite, int Format)> CompleteAsync(long bumpRevision)
         {
             var source = RestoreSource.Of(new BackupFile(FilePath));
+            var format = source.ReadFormat();
             var blocks = source.BumpedBy(bumpRevision);
             if (bumpRevision > 0)
             {
@@ -155,7 +156,7 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
             DiskFlush.FlushFolder(Folder);
             DiskFlush.FlushFolder(files.Parent);
             DiskFlush.FlushFolder(files.NodeFolder);
-            return source.LastWrite;
+            return (source.LastWrite, format);
         }
 
         public void Dispose()

@@ -21,7 +21,7 @@ internal sealed class SpaceRecoveryFeature : ServedFeature
         var node = root.Node;
         var refounding = new Refounding(node.Plan, node.Beats, node.HostedSpaces, root.Group, root.Settings.Spaces, root.UpkeepTime);
         return new SpaceRecoveryApi(
-            new SpaceRestorer(node.Plan, node.Seeds, node.GroupRetirement, refounding, root.Pause, root.Scope.Log)
+            new SpaceRestorer(node.Plan, node.Seeds, node.GroupRetirement, refounding, root.Pause, root.Formats, root.Scope.Log)
             {
                 LastUpload = root.Settings.Archive is null ? null : new(node.SpaceAccess),
             },

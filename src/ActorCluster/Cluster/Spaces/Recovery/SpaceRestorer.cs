@@ -1,3 +1,5 @@
+using ActorCluster.Admission;
+using ActorCluster.Audit;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
@@ -9,7 +11,8 @@ namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Restores a space from a backup. A refusal is a <see cref="CommandFailedException"/>.</summary>
 internal sealed class SpaceRestorer(
-    PlanView plans, SeedFiles seeds, GroupRetirement retirement, Refounding refounding, PauseView pause, ILoggingAdapter logger)
+    PlanView plans, SeedFiles seeds, GroupRetirement retirement, Refounding refounding, PauseView pause, FormatGate formats,
+    ILoggingAdapter logger)
 {
     private const int UploadPieceBytes = 64 << 10;
 
@@ -26,7 +29,9 @@ internal sealed class SpaceRestorer(
         {
             var refound = new RefoundSpace(settings, draft.Seed, replaced?.Id ?? 0, replaced?.Layout.Group ?? 0);
             await plans.CheckAsync(refound, Consistency.Local, cancellation);
-            var (original, lastWrite) = await BlockingThreads.RunAsync(() => ReceiveAsync(name, backup, draft, options, cancellation));
+            var (original, lastWrite, format) =
+                await BlockingThreads.RunAsync(() => ReceiveAsync(name, backup, draft, options, cancellation));
+            await RequireFormatAsync(name, format, cancellation);
             refound = refound with { SavedAtUnixMs = original == name ? lastWrite?.ToUnixTimeMilliseconds() ?? 0 : null };
 
             // The replaced space may have moved during the upload.
@@ -48,6 +53,16 @@ internal sealed class SpaceRestorer(
         await refounding.WaitUntilServedAsync(name, cancellation);
     }
 
+    /// <summary>A space can move to any node, so the cluster must have the format of its data.</summary>
+    private async Task RequireFormatAsync(string name, int format, CancellationToken cancellation)
+    {
+        var need = new FormatNeed($"the restore of space {name}", AuditedCall.Current?.Caller);
+        if (await formats.RequireAsync(format, need, cancellation) is { } refusal)
+        {
+            throw Refusal(Code.Conflict, $"space '{name}' is not restored: {refusal}");
+        }
+    }
+
     private Task RecordAsync(RefoundSpace refound, SpaceRestoreOptions options, bool isCopy)
     {
         var wasPaused = pause.Spaces.Contains(refound.Name);
@@ -55,8 +70,8 @@ internal sealed class SpaceRestorer(
         return plans.ChangeWithAsync(refound, isPaused == wasPaused ? null : isPaused, options.RateLimit);
     }
 
-    /// <returns>The space's name in its backup, and the time of its last write.</returns>
-    private static async Task<(string Original, DateTimeOffset? LastWrite)> ReceiveAsync(
+    /// <returns>The space's name in its backup, the time of its last write, and its log format.</returns>
+    private static async Task<(string Original, DateTimeOffset? LastWrite, int Format)> ReceiveAsync(
         string name, Stream backup, SeedFiles.Draft draft, SpaceRestoreOptions options, CancellationToken cancellation)
     {
         try
@@ -71,8 +86,8 @@ internal sealed class SpaceRestorer(
             var source = RestoreSource.Of(new BackupFile(draft.FilePath).RequireEvents());
             var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
             await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
-            var lastWrite = await draft.CompleteAsync(options.BumpRevision);
-            return (options.ExtractOf ?? chosen, lastWrite);
+            var (lastWrite, format) = await draft.CompleteAsync(options.BumpRevision);
+            return (options.ExtractOf ?? chosen, lastWrite, format);
         }
         catch (FormatException wrong)
         {

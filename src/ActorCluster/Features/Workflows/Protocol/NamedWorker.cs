@@ -1,7 +1,11 @@
 using System.Text.Json;
+using ActorCluster.Access;
+using ActorCluster.Admission;
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
@@ -11,8 +15,12 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Workflows.Protocol;
 
-/// <summary>The stream of a named service's worker. It needs the ownership of its names, and ends when its instance is silent.</summary>
-internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silence silence, TimeProvider time)
+/// <summary>
+/// The stream of a named service's worker. It needs the ownership of its names, makes its space agree on the log format of its defaults,
+/// and ends when its instance is silent.
+/// </summary>
+internal sealed class NamedWorker(
+    WorkerIdentity identity, FormatNeed need, ServiceLog log, FormatGate formats, Silence silence, TimeProvider time)
 {
     private const int TicksPerClaim = 5;
 
@@ -21,7 +29,8 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     private static readonly JsonSerializerOptions Complete =
         new(JsonSerializerOptions.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
-    private volatile Admission? _admission;
+    /// <summary>Null until the worker is admitted.</summary>
+    private volatile ClaimNames? _renewal;
     private volatile bool _wasSilent;
 
     /// <summary>Null once it is stored. Two builds with different periods must not overwrite each other at each renewal.</summary>
@@ -32,36 +41,37 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
 
     public string Instance => identity.Instance;
 
-    /// <summary>Whether a member ran release 0.9 when the worker was admitted. The stream ends once all are upgraded.</summary>
-    public bool AwaitsUpgrade => _admission is { IsSupported: false };
-
     /// <summary>Whether the stream has ended because the instance was silent.</summary>
     public bool WasSilent => _wasSilent;
 
+    private int NeededFormat => Math.Min(identity.Defaults, LogFormat.Known);
+
     /// <summary>Null for a worker of no named service.</summary>
     /// <exception cref="GrpcException">The header is invalid.</exception>
-    public static NamedWorker? Of(IHeaderDictionary headers, ServiceLog log, ServiceBoard board, TimeProvider time)
+    public static NamedWorker? Of(HttpContext context, ServiceLog log, FormatGate formats, ServiceBoard board, TimeProvider time)
     {
-        if (headers[WorkerProtocol.ServiceHeader].ToString() is not { Length: > 0 } header)
+        if (context.Request.Headers[WorkerProtocol.ServiceHeader].ToString() is not { Length: > 0 } header)
         {
             return null;
         }
 
         var identity = Parse(header);
-        return new(identity, log, board.Hear(identity.Instance, identity.SilenceTimeoutMs), time);
+        var need = ServiceLog.NeedOf(identity.Claim.Service, RequestAudit.CallerOf(context));
+        return new(identity, need, log, formats, board.Hear(identity.Instance, identity.SilenceTimeoutMs), time);
     }
 
-    /// <returns>The worker with its defaults, if all members can apply those.</returns>
-    /// <exception cref="GrpcException">Another service owns one of the worker's names.</exception>
+    /// <returns>The worker with its defaults. While a member is older, the nodes keep their earlier rules for it.</returns>
+    /// <exception cref="GrpcException">Another service owns one of the worker's names, or a member holds the format.</exception>
     public async Task<Worker> AdmitAsync(Worker worker, CancellationToken cancellation)
     {
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
+        await RefuseIfHeldAsync();
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
         _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs);
         await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
-        var isSupported = await log.IsSupportedAsync(cancellation);
-        _admission = new(ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served), isSupported);
-        return isSupported ? worker with { Defaults = identity.Defaults, KeepCompletedMs = identity.KeepCompletedMs } : worker;
+        await formats.RequireAsync(NeededFormat, need, cancellation);
+        _renewal = ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served);
+        return worker with { Defaults = identity.Defaults, KeepCompletedMs = identity.KeepCompletedMs };
     }
 
     /// <summary>Runs beside the stream, because a frozen worker can block the stream's writes.</summary>
@@ -71,15 +81,15 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         for (var tick = 1L; ; tick++)
         {
             await Task.Delay(Tick, time, cancellation);
-            if (_admission is { IsSupported: true } && silence.HasExpired)
+            if (_renewal is not null && silence.HasExpired)
             {
                 _wasSilent = true;
                 throw new GrpcException(GrpcStatusCode.Unavailable, $"instance {identity.Instance} was silent, and has lost its work");
             }
 
-            if (tick % TicksPerClaim == 0 && _admission is { } admission)
+            if (tick % TicksPerClaim == 0 && _renewal is { } renewal)
             {
-                await RenewAsync(admission, cancellation);
+                await RenewAsync(renewal, cancellation);
             }
         }
     }
@@ -110,20 +120,33 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         _ => new(NameKind.Entity, hub, filter.Name),
     };
 
-    private async Task RenewAsync(Admission admission, CancellationToken cancellation)
+    /// <summary>This precedes the claim, which may take names from a service that works.</summary>
+    private async Task RefuseIfHeldAsync()
     {
+        var cluster = formats.Cluster ?? formats;
+        if (NeededFormat <= LogFormat.Minimum || cluster.HasAgreedOn(NeededFormat))
+        {
+            return;
+        }
+
+        if (await cluster.ReadStatusAsync() is { HeldBy.Length: > 0 } status)
+        {
+            var refusal = $"the service's defaults need log format {NeededFormat}, but {status.Hold}";
+            throw new GrpcException(GrpcStatusCode.FailedPrecondition, refusal);
+        }
+    }
+
+    private async Task RenewAsync(ClaimNames renewal, CancellationToken cancellation)
+    {
+        await ClaimAsync(renewal, Consistency.Local, cancellation);
+        await DeclareRetentionAsync(Consistency.Local, cancellation);
         try
         {
-            await ClaimAsync(admission.Renewal, Consistency.Local, cancellation);
-            await DeclareRetentionAsync(Consistency.Local, cancellation);
-            if (!admission.IsSupported && await log.IsSupportedAsync(cancellation))
-            {
-                throw new GrpcException(GrpcStatusCode.Unavailable, "all members are upgraded: connect again, with the service's defaults");
-            }
+            await formats.RequireAsync(NeededFormat, need, cancellation);
         }
-        catch (ReadUnavailableException) when (!admission.IsSupported)
+        catch (ReadUnavailableException)
         {
-            // Only a majority can agree on the format. The worker keeps its stream through an election.
+            // Only a majority can agree on the format. The worker keeps its stream through an election, and the next renewal asks again.
         }
     }
 
@@ -146,6 +169,4 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
             throw new GrpcException(GrpcStatusCode.AlreadyExists, refused.Message);
         }
     }
-
-    private sealed record Admission(ClaimNames Renewal, bool IsSupported);
 }

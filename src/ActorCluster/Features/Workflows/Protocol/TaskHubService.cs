@@ -13,7 +13,7 @@ namespace ActorCluster.Workflows.Protocol;
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> and <see cref="InstanceEndpoint"/> serve its frequent methods.
 /// The base class answers the other methods that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(WorkflowService service, NodeView view, Func<IHeaderDictionary, NamedWorker?> namedWorkerOf)
+internal sealed class TaskHubService(WorkflowService service, NodeView view, Func<HttpContext, NamedWorker?> namedWorkerOf)
     : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
@@ -53,7 +53,7 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view, Fun
     public override Task GetWorkItems(
         P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context)
     {
-        var named = namedWorkerOf(context.GetHttpContext().Request.Headers);
+        var named = namedWorkerOf(context.GetHttpContext());
         return LongCalls.RunAsync(
             context,
             cancellation => new WorkerStream(service, view, context).SendWorkAsync(request, named, cancellation),

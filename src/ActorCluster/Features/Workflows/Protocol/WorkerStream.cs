@@ -43,7 +43,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
             Kept = notes?.Kept,
             SendsReports = headers.ContainsKey(WorkerProtocol.ReportsHeader),
             Silence = named?.Silence,
-            Breakers = named is { AwaitsUpgrade: true } ? [] : breakers,
+            Breakers = breakers,
         };
         var end = new StreamEnd(call);
         await session.RunAsync(SendAsync, () => named is { WasSilent: true } ? new(IsOrderly: false) : end.Judge(), cancellation);

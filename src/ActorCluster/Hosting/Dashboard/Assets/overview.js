@@ -71,7 +71,7 @@ const problemOf = ({ error }) => error && !cluster.error && h('p', { 'class': 'n
 export const overview = {
   tab: 'Overview',
   head: () => h('h1', { class: 'unseen' }, 'Overview'),
-  body({ members, backups, traffic }) {
+  body({ members, backups, traffic, rollback }) {
     const work = cluster.work.value;
     return [
       section('Needs attention', h('ul', { class: 'concerns' },
@@ -85,7 +85,7 @@ export const overview = {
         backupCard(backups))),
       work?.groups.length > 0 && section('Consumer groups, the worst first', groupTable(work.groups)),
       section('Last hour', problemOf(cluster.history), h('div', { class: 'grid charts' }, charts(traffic, work))),
-      section('Members', h('div', { class: 'grid' }, members.map(member))),
+      section('Members', h('div', { class: 'grid' }, members.map(member)), rollback && h('p', {}, visible(rollback))),
     ];
   },
 };
