@@ -12,7 +12,7 @@ builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddActorClusterClient(builder.Configuration["Endpoints"] ?? "127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379");
 if (args is ["work", ..])
 {
-    builder.Services.AddActorClusterService("billing", ReleaseDefaults.V0_10);
+    builder.Services.AddActorClusterService("billing", ReleaseDefaults.V0_11);
     builder.Services.AddWorkflows(tasks => tasks
         .AddOrchestrator<Subscription>().AddActivity<Reserve>().AddActivity<Release>().AddActivity<Charge>());
     await builder.Build().RunAsync();

@@ -10,7 +10,7 @@ const string Tenants = "tenant-*";
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning);
 builder.Services.AddActorClusterClient(builder.Configuration["Endpoints"] ?? "127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379");
-builder.Services.AddActorClusterService("ledger", ReleaseDefaults.V0_10);
+builder.Services.AddActorClusterService("ledger", ReleaseDefaults.V0_11);
 builder.Services.RequireSpaceScope().AddAggregate<Account>();
 builder.Services.AddDbContext<LedgerDb>(db => db.UseSqlite("Data Source=ledger.db")).AddAggregateTables<LedgerDb>(Tenants);
 builder.Services.AddConsumer<Billing>("ledger", consumer =>

@@ -18,7 +18,7 @@ const string Tenants = "tenant-*";
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning);
 builder.Services.AddActorClusterClient(builder.Configuration["Endpoints"] ?? "127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379");
-builder.Services.AddActorClusterService("storefront", ReleaseDefaults.V0_10);
+builder.Services.AddActorClusterService("storefront", ReleaseDefaults.V0_11);
 builder.Services.RequireSpaceScope().AddAggregate<Order>();
 builder.Services.AddDbContext<ShopDb>(db => db.UseSqlite("Data Source=shop.db")).AddAggregateTables<ShopDb>(Tenants);
 builder.Services.AddConsumer<Settlement>("shop", consumer =>
