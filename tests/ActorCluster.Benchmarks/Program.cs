@@ -8,6 +8,7 @@ using ActorCluster.Benchmarks.Overload;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
 using ActorCluster.Benchmarks.Tables;
+using ActorCluster.Benchmarks.Upgrade;
 
 // Nodes of another build, for a comparison under the same load.
 if (Environment.GetEnvironmentVariable("ACTORCLUSTER_BENCH_PROGRAM") is { Length: > 0 } program)

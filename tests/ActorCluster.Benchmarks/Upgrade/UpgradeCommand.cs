@@ -1,0 +1,34 @@
+using System.CommandLine;
+
+namespace ActorCluster.Benchmarks.Upgrade;
+
+/// <summary><c>upgrade</c>: from the previous release to this build and back, under load.</summary>
+internal static class UpgradeCommand
+{
+    private const string Cluster = "cluster";
+    private const string Embedded = "embedded";
+
+    public static Command Create()
+    {
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.10.0 (ce5fa83e)" }.AcceptExistingOnly();
+        var packages = new Option<DirectoryInfo>("--packages") { Description = "That release's packages. Default: packs them from git" }
+            .AcceptExistingOnly();
+        var only = new Option<string>("--only") { Description = "One of the two round trips" }.AcceptOnlyFromAmong(Cluster, Embedded);
+        var command = new Command("upgrade", "Upgrades from the previous release and back under load, and checks every promise")
+        {
+            from, packages, only,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            var program = parsed.GetValue(from)!.FullName;
+            using var builds = await TemplateBuilds.BuildAsync(parsed.GetValue(packages));
+            if (parsed.GetValue(only) != Cluster)
+            {
+                await EmbeddedRoundTrip.RunAsync(program, builds);
+            }
+
+            return parsed.GetValue(only) == Embedded ? 0 : await ClusterRoundTrip.RunAsync(program, builds);
+        });
+        return command;
+    }
+}
