@@ -53,6 +53,9 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Take fresh seeds
+        if: github.event_name == 'schedule'
+        run: echo "SEED_OFFSET=$(shuf -i 100000-1000000000 -n 1)" | tee -a "$GITHUB_ENV"
       - run: .ci/run ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'long' || '' }}
 
   audit:

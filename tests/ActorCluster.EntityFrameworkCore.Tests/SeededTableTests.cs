@@ -53,7 +53,7 @@ public sealed class SeededTableTests(SharedNode node) : DatabaseTest(node)
 
     [Fact]
     public void No_wait_of_the_pure_machine_returns_with_wrong_rows_and_its_table_comes_to_rest() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(4, 100)), seed => Assert.Null(new SimulatedTable(seed, PlantedBug.None).Run()));
+        Assert.All(Tier.Seeds(1, Tier.Pick(4, 100)), seed => Assert.Null(new SimulatedTable(seed, PlantedBug.None).Run()));
 
     [Theory]
     [InlineData(PlantedBug.SampleOnlyRows, "wrong rows")]

@@ -6,6 +6,8 @@ namespace ActorCluster.TestSupport;
 /// <param name="Slices">The number of parts.</param>
 public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
 {
+    private const int MaxSeedOffset = 1_000_000_000;
+
     public static Tier Current => Parse(Environment.GetEnvironmentVariable("TIER"));
 
     /// <summary>The seconds of each class. One that the long tier has not recorded counts with its time in the default tier.</summary>
@@ -16,6 +18,24 @@ public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
 
     /// <summary>A number of seeds or a size for the tier of this run.</summary>
     public static T Pick<T>(T quick, T full) => Current.IsLong ? full : quick;
+
+    /// <summary>
+    /// The seeds of a simulation. The environment variable SEED_OFFSET is added to each, so that the nightly run explores new ones. A test
+    /// that must find a planted bug counts its own seeds instead.
+    /// </summary>
+    /// <param name="first">The first seed without an offset.</param>
+    /// <param name="count">How many seeds follow from there.</param>
+    /// <param name="failedOnce">The seeds that have found a bug. They always run.</param>
+    public static IEnumerable<int> Seeds(int first, int count, params int[] failedOnce) =>
+        failedOnce.Union(Enumerable.Range(first + ParseSeedOffset(Environment.GetEnvironmentVariable("SEED_OFFSET")), count));
+
+    /// <exception cref="FormatException">The string is no such number.</exception>
+    public static int ParseSeedOffset(string? text) => text switch
+    {
+        null or "" => 0,
+        _ when int.TryParse(text, out var offset) && offset is >= 0 and <= MaxSeedOffset => offset,
+        _ => throw new FormatException($"SEED_OFFSET is '{text}'; use a number from 0 to {MaxSeedOffset}"),
+    };
 
     /// <exception cref="FormatException">The string names no tier.</exception>
     public static Tier Parse(string? text) => text?.Split(':', '/') switch

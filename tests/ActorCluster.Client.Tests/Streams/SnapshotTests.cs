@@ -11,7 +11,7 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
 {
     [Fact]
     public Task Generated_aggregates_load_alike_with_and_without_snapshots() =>
-        Assert.AllAsync(Enumerable.Range(1, Tier.Pick(12, 400)), async seed =>
+        Assert.AllAsync(Tier.Seeds(1, Tier.Pick(12, 400)), async seed =>
         {
             var random = new Random(seed);
             var isStorable = seed % 3 == 0;

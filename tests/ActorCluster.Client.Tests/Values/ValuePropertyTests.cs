@@ -28,7 +28,7 @@ public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode
     });
 
     [Fact]
-    public Task Nested_shapes_come_back_equal_from_every_place() => Assert.AllAsync(Enumerable.Range(1, Tier.Pick(6, 200)), seed =>
+    public Task Nested_shapes_come_back_equal_from_every_place() => Assert.AllAsync(Tier.Seeds(1, Tier.Pick(6, 200)), seed =>
     {
         var random = new Random(seed);
         var shape = Shapes.Draw(random, depth: 1 + (seed % 3));

@@ -13,7 +13,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     [Fact]
     public void Whatever_a_register_has_answered_is_linearizable()
     {
-        for (ulong seed = 1; seed <= 300; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 300))
         {
             var verdict = HistoryCheck.Judge(new RandomRecord(seed, operations: 120, keys: 2, clients: 8, withRevisions: seed % 2 == 0).Operations);
             Assert.True(verdict.Holds, $"seed {seed}: {Text(verdict)}");
@@ -24,7 +24,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     public void Reads_that_are_as_old_as_they_say_hold()
     {
         var old = 0;
-        for (ulong seed = 1; seed <= 300; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 300))
         {
             var record = new RandomRecord(seed, operations: 120, keys: 2, clients: 8, withRevisions: true, oldReads: true);
             var verdict = HistoryCheck.Judge(record.Operations);
@@ -44,7 +44,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     public void A_planted_stale_read_is_found_by_either_look(ReadLevel level)
     {
         var isStrict = level is ReadLevel.Linearizable or ReadLevel.Lease;
-        for (ulong seed = 1; seed <= 200; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 200))
         {
             var record = new RandomRecord(seed, operations: 150, keys: 2, clients: 6, withRevisions: !isStrict || seed % 2 == 0, oldReads: !isStrict);
             record.Plant(level);
@@ -59,7 +59,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     public void Small_records_are_judged_as_by_trying_every_order()
     {
         var broken = 0;
-        for (ulong seed = 1; seed <= 4000; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 4000))
         {
             var operations = RandomRecord.Arbitrary(seed, operations: 7);
             var expected = EveryOrder.IsLinearizable(operations);

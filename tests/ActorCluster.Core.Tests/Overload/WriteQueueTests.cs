@@ -8,7 +8,7 @@ public sealed class WriteQueueTests
 {
     private const int Large = 500_000;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(2, 10))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, Tier.Pick(2, 10))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -80,7 +80,7 @@ public sealed class BootstrapSpecs
     public void Under_faults_all_found_the_same_cluster_unless_data_are_lost_and_then_at_most_one_has_a_majority()
     {
         var (alike, apart) = (0, 0);
-        for (ulong seed = 1; seed <= 2000; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 2000))
         {
             var run = new BootstrapRun(seed);
             run.Run();
@@ -94,7 +94,7 @@ public sealed class BootstrapSpecs
 
     [Fact]
     public void Under_faults_no_cluster_is_founded_until_all_have_the_backup() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(30, 100)), seed => new BootstrapRun((ulong)seed).RunPartlyRestored());
+        Assert.All(Tier.Seeds(1, Tier.Pick(30, 100)), seed => new BootstrapRun((ulong)seed).RunPartlyRestored());
 
     [Fact]
     public void A_founder_that_comes_back_with_a_backup_is_missing_again()

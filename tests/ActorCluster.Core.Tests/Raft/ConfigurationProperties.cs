@@ -138,7 +138,7 @@ public sealed class ConfigurationProperties
     [Fact]
     public void Members_that_start_at_each_others_addresses_need_one_change_each_and_never_share_an_address()
     {
-        for (var seed = 1; seed <= 200; seed++)
+        foreach (var seed in Tier.Seeds(1, 200))
         {
             var random = new Random(seed);
             int[] hosts = [0, 1, 2, 3, 4, 5], order = [0, 1, 2, 3, 4];

@@ -12,7 +12,7 @@ public sealed class JournalIndexTests
     [Fact]
     public void Pages_have_exactly_the_committed_entries_across_overwrites_and_restarts()
     {
-        for (var seed = 1; seed <= Tier.Pick(30, 500); seed++)
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(30, 500)))
         {
             var (index, rows, log) = RandomJournal(new Random(seed));
             for (var after = LogIndex.Zero; after < index.Base; after = after.Next)

@@ -25,7 +25,7 @@ public sealed class MemberReplacementTests
 
     [Fact]
     public void Late_repeated_and_interrupted_requests_remove_only_members_whose_data_is_lost() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(100, 5000)), seed => new Run((ulong)seed).Play());
+        Assert.All(Tier.Seeds(1, Tier.Pick(100, 5000)), seed => new Run((ulong)seed).Play());
 
     /// <summary>Nodes lose their volumes and forget their plans. Every request stays on the wire, and can stop after any change.</summary>
     private sealed class Run(ulong seed)

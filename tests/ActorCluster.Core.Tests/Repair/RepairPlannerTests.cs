@@ -72,7 +72,7 @@ public sealed class RepairPlannerTests
     [Fact]
     public void Under_any_seed_each_step_suits_the_state_and_all_damage_is_repaired_once_the_faults_end()
     {
-        for (var seed = 0; seed < Tier.Pick(300, 5000); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(300, 5000)))
         {
             var failure = Record.Exception(() => Simulate(seed));
             Assert.True(failure is null, $"seed {seed}: {failure}");

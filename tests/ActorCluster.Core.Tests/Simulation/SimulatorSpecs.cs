@@ -21,7 +21,7 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
     public void A_cluster_keeps_every_promise_under_every_seed()
     {
         var met = new Coverage();
-        for (ulong seed = 1; seed <= Tier.Pick(12UL, 600UL); seed++)
+        foreach (ulong seed in Tier.Seeds(1, Tier.Pick(12, 600)))
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
@@ -43,7 +43,7 @@ public sealed class SimulatorSpecs(ITestOutputHelper output)
     [Fact]
     public void A_single_member_keeps_every_promise_too()
     {
-        for (ulong seed = 1; seed <= Tier.Pick(10UL, 30UL); seed++)
+        foreach (ulong seed in Tier.Seeds(1, Tier.Pick(10, 30)))
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 5_000, Members: 1));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");

@@ -8,7 +8,7 @@ public sealed class AgreedTimeTests
     private const long Begin = 1_800_000_000_000;
     private const int MaxDelayMs = 300;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 30)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 30)];
 
     /// <summary>Messages are lost and late, leaders change, and the wrong clocks jump by up to three weeks in either direction.</summary>
     [Theory]

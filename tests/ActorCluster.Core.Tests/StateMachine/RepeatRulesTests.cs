@@ -97,7 +97,7 @@ public sealed class RepeatRulesTests
     [Fact]
     public void Commits_under_seeds_are_applied_whole_and_once_or_refused()
     {
-        for (var seed = 1UL; seed <= 30; seed++)
+        foreach (ulong seed in Tier.Seeds(1, 30))
         {
             var (rng, bus, applied) = (new Rng(seed), new EventBus(), new Dictionary<string, (int Value, int Data)>());
             bus.Agree();

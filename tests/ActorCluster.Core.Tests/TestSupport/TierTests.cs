@@ -33,4 +33,14 @@ public sealed class TierTests
     [InlineData("long:0/7")]
     [InlineData("long:8/7")]
     public void A_mistyped_tier_is_refused(string tier) => Assert.Throws<FormatException>(() => Tier.Parse(tier));
+
+    [Fact]
+    public void Seeds_move_with_the_offset_and_one_that_has_failed_stays()
+    {
+        var offset = Tier.ParseSeedOffset(Environment.GetEnvironmentVariable("SEED_OFFSET"));
+
+        Assert.Equal([77, offset + 1, offset + 2], Tier.Seeds(1, 2, failedOnce: 77));
+        Assert.Equal((0, 500), (Tier.ParseSeedOffset(""), Tier.ParseSeedOffset("500")));
+        Assert.Throws<FormatException>(() => Tier.ParseSeedOffset("fresh"));
+    }
 }

@@ -100,7 +100,7 @@ public sealed class KafkaApiTests : IAsyncLifetime
     {
         using var session = KafkaDeclaration.BrokerOf(_cluster.Nodes[0].Replica).NewSession(new("", () => { }, default));
         var handlers = KafkaDeclaration.HandlersOf(_cluster.Nodes[0].Replica);
-        for (var seed = 0; seed < Tier.Pick(4, 100); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(4, 100)))
         {
             var random = new Random(seed);
             foreach (var header in RandomRequests.Headers.OrderBy(_ => random.Next()).Where(each => ApiTable.Find(each) is not null))

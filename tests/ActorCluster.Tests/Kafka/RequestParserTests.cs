@@ -29,7 +29,7 @@ public sealed class RequestParserTests
     public void Every_version_reads_its_requests_and_reads_or_refuses_damaged_ones_under_seeds()
     {
         var refused = 0;
-        for (var seed = 0; seed < Tier.Pick(10, 500); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(10, 500)))
         {
             var random = new Random(seed);
             foreach (var header in RandomRequests.Headers)

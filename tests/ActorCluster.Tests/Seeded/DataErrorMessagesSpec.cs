@@ -36,7 +36,7 @@ public sealed class DataErrorMessagesSpec
     /// <summary>A quiet cluster of three that clients use.</summary>
     private static void UnderSeeds(Action<SeededCluster> play)
     {
-        for (var seed = 1; seed <= Seeds; seed++)
+        foreach (var seed in Tier.Seeds(1, Seeds))
         {
             SeededThread.Run(seed, random =>
             {

@@ -17,7 +17,7 @@ public sealed class HandOverSpec
     /// <summary>Shorter than the journal takes for a failure.</summary>
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(8);
 
-    public static TheoryData<int> Seeds(int inLongTier) => [.. Enumerable.Range(1, Tier.Pick(1, inLongTier))];
+    public static TheoryData<int> Seeds(int inLongTier) => [.. Tier.Seeds(1, Tier.Pick(1, inLongTier))];
 
     /// <summary>
     /// The votes, the successor's own among them; the entry that opens its term; the client's command: so many flushes stand one after the other between the last answer

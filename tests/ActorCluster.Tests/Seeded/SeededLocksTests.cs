@@ -29,7 +29,7 @@ public sealed class SeededLocksTests
     public static IEnumerable<object[]> Runs =>
         from scenario in Tier.Pick<SeededScenario[]>(
             [SeededScenario.Everything], [SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything])
-        from seed in Enumerable.Range(1, Tier.Pick(1, 2))
+        from seed in Tier.Seeds(1, Tier.Pick(1, 2))
         select new object[] { scenario, seed };
 
     [Theory]

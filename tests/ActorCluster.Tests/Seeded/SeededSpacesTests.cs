@@ -10,7 +10,7 @@ public sealed class SeededSpacesTests
     public void Spaces_keep_their_writes_through_crashes_moves_and_sleep()
     {
         var seeds = Tier.Pick(1, 12);
-        Assert.InRange(Enumerable.Range(1, seeds).Sum(seed => Run(seed).Written), seeds, int.MaxValue);
+        Assert.InRange(Tier.Seeds(1, seeds).Sum(seed => Run(seed).Written), seeds, int.MaxValue);
     }
 
     [Fact, Long]

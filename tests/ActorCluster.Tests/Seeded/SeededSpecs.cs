@@ -30,7 +30,7 @@ public sealed class SeededSpecs(ITestOutputHelper output)
             SeededScenario.CatchUp => Seeds / 2,
             _ => Seeds,
         };
-        for (var seed = 1; seed <= seeds; seed++)
+        foreach (var seed in Tier.Seeds(1, seeds))
         {
             var result = SeededRun.Run(scenario, seed);
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");

@@ -22,7 +22,7 @@ public sealed class ActorSimulationTests
     private readonly List<ActorChange> _log = [];
     private long _offset;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 10)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 10)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

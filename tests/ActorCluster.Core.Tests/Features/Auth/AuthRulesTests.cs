@@ -19,7 +19,7 @@ public sealed class AuthRulesTests
     [Fact]
     public void A_range_is_allowed_exactly_if_each_of_its_keys_is()
     {
-        for (var seed = 0; seed < 500; seed++)
+        foreach (var seed in Tier.Seeds(0, 500))
         {
             var random = new Random(seed);
             KeyPermission[] held = [.. Enumerable.Range(0, random.Next(7)).Select(_ => AnyPermission(random))];
@@ -52,7 +52,7 @@ public sealed class AuthRulesTests
     public void Root_is_never_locked_out_and_a_snapshot_keeps_everything()
     {
         var enabled = 0;
-        for (var seed = 0; seed < 40; seed++)
+        foreach (var seed in Tier.Seeds(0, 40))
         {
             var (random, state, restored) = (new Random(seed), new ReplicatedState(), new ReplicatedState());
             for (var step = 0; step < 300; step++)

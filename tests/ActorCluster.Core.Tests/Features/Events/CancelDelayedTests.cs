@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Tests.Events;
 
 public sealed class CancelDelayedTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 10)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 10)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

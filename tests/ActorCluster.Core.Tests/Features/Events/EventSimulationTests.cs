@@ -60,7 +60,7 @@ public sealed class EventSimulationTests
     public void The_invariants_hold_under_every_seed()
     {
         var seeds = int.Parse(Environment.GetEnvironmentVariable("ACTORCLUSTER_EVENT_SEEDS") ?? Tier.Pick("15", "60"));
-        for (var seed = 1; seed <= seeds; seed++)
+        foreach (var seed in Tier.Seeds(1, seeds))
         {
             var failure = Record.Exception(new EventSimulation(seed).Run);
             Assert.True(failure is null, $"seed {seed}: {failure}");

@@ -121,7 +121,7 @@ public sealed class IgnoredTypesTests
     [Fact]
     public void Rollouts_and_rollbacks_pass_an_event_only_while_the_old_version_runs_alone()
     {
-        for (var seed = 1; seed <= Tier.Pick(20, 500); seed++)
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(20, 500)))
         {
             new IgnoredTypesTests().Simulate(seed);
         }

@@ -11,7 +11,7 @@ public sealed class ImportTests
     private readonly EventBus _bus = new();
     private long _imports;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 20)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

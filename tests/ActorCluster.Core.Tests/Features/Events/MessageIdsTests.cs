@@ -15,7 +15,7 @@ public sealed class MessageIdsTests
 
     public MessageIdsTests() => _ids = new(_store, "t");
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 12)];
 
     /// <summary>Offsets leap, time leaps and goes back, and IDs are added while they are known.</summary>
     [Theory]

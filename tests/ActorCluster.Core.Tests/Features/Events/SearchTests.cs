@@ -28,7 +28,7 @@ public sealed class SearchTests
         Archive.KeepsBatches = true;
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Tier.Pick(4, 40))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(0, Tier.Pick(4, 40))];
 
     private EventArchive Archive => _bus.State.EventArchive;
 

@@ -14,7 +14,7 @@ public sealed class StreamTests
     [Fact]
     public void Of_the_appends_at_one_version_exactly_one_wins_under_seeds()
     {
-        for (var seed = 0; seed < 30; seed++)
+        foreach (var seed in Tier.Seeds(0, 30))
         {
             var (random, bus) = (new Random(seed), new EventBus());
             List<string>[] model = [[], [], []];

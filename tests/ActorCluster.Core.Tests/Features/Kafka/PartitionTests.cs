@@ -14,7 +14,7 @@ public sealed class PartitionTests
     [Fact]
     public void Offsets_and_timestamps_follow_a_model_through_growth_retention_and_restarts_under_seeds()
     {
-        for (var seed = 0; seed < 12; seed++)
+        foreach (var seed in Tier.Seeds(0, 12))
         {
             var (random, bus) = (new Random(seed), new EventBus());
             List<List<(long LogOffset, long UnixMs)>> model = [[]];

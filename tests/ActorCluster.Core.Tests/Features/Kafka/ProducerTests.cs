@@ -53,7 +53,7 @@ public sealed class ProducerTests
     public void A_batch_succeeds_only_after_all_earlier_ones_and_with_its_offset_under_seeds(bool isKnown)
     {
         _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
-        for (var seed = 0; seed < 50; seed++)
+        foreach (var seed in Tier.Seeds(0, 50))
         {
             var random = new Random(seed);
             var producer = isKnown ? _bus.Run<Outcome>(new NewProducer()).Number : seed;

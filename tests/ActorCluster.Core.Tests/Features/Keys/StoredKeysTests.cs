@@ -15,7 +15,7 @@ public sealed class StoredKeysTests
     private readonly ReplicatedState _steady = new();
     private ReplicatedState _disturbed = new();
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(1, 12))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, Tier.Pick(1, 12))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

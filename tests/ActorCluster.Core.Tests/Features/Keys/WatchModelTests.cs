@@ -18,7 +18,7 @@ public sealed class WatchModelTests
     private readonly List<Watch> _woken = [];
     private ReplicatedState _state = new();
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 25)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 25)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Tests.Spaces;
 
 public sealed class PlacementTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(10, 300))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, Tier.Pick(10, 300))];
 
     [Fact]
     public void Three_added_nodes_take_half_of_the_replicas_with_the_fewest_copies()

@@ -92,7 +92,7 @@ public sealed class LinkTests
     [Fact]
     public void Exactly_the_events_that_exist_have_links_and_restarts_change_none()
     {
-        for (var seed = 0; seed < Tier.Pick(4, 100); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(4, 100)))
         {
             Assert.True(Simulate(seed, restarts: false).SequenceEqual(Simulate(seed, restarts: true)), $"seed {seed}");
         }

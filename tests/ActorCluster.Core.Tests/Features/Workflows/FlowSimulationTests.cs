@@ -6,7 +6,7 @@ public sealed class FlowSimulationTests
 {
     [Fact]
     public void Lost_workers_and_new_leaders_exceed_no_limit_leak_no_slot_and_starve_no_key() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(8, 200)), seed => new FlowSimulation((ulong)seed, FlowBug.None).Run());
+        Assert.All(Tier.Seeds(1, Tier.Pick(8, 200)), seed => new FlowSimulation((ulong)seed, FlowBug.None).Run());
 
     [Theory]
     [InlineData(FlowBug.NewLeaderForgetsSlots, "too many run at once")]

@@ -102,7 +102,7 @@ public sealed class ListingTests
     [Fact]
     public void Every_list_has_what_a_scan_of_all_instances_finds()
     {
-        for (var seed = 0; seed < Tier.Pick(5, 100); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(5, 100)))
         {
             var random = new Random(seed);
             var rig = new WorkflowRig();

@@ -34,7 +34,7 @@ public sealed class RandomOperationTests
 
     [Fact]
     public void No_order_of_operations_breaks_an_invariant_or_leaves_rows_behind() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(4, 300)), seed => Run(seed, agreedAt: seed % 2 * 200));
+        Assert.All(Tier.Seeds(1, Tier.Pick(4, 300)), seed => Run(seed, agreedAt: seed % 2 * 200));
 
     private static void Run(int seed, int agreedAt)
     {

@@ -9,7 +9,7 @@ public sealed class WorkflowSimulationTests
     public void Workflows_keep_their_invariants_through_faults()
     {
         List<WorkflowSimulation> runs =
-            [.. Enumerable.Range(1, Tier.Pick(10, 500)).Select(seed => new WorkflowSimulation((ulong)seed, WorkflowBug.None))];
+            [.. Tier.Seeds(1, Tier.Pick(10, 500)).Select(seed => new WorkflowSimulation((ulong)seed, WorkflowBug.None))];
         runs.ForEach(run => run.Run());
 
         Assert.True(runs.Sum(run => run.StaleResponses) > runs.Count, "the faults should produce stale responses");

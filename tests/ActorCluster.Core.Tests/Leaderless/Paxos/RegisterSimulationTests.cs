@@ -16,7 +16,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     {
         var met = new Coverage();
         var seeds = Tier.Pick(15U, 300U);
-        for (ulong seed = 1; seed <= seeds; seed++)
+        foreach (ulong seed in Tier.Seeds(1, (int)seeds))
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000, Protocol: "registers"));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
@@ -30,7 +30,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_contended_register_is_linearizable_while_its_acceptors_restart()
     {
-        for (ulong seed = 1; seed <= Tier.Pick(10UL, 100UL); seed++)
+        foreach (ulong seed in Tier.Seeds(1, Tier.Pick(10, 100)))
         {
             var result = Simulator.Run(new SimulationSettings(seed, Steps: 12_000, Protocol: "contended-register"));
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");

@@ -10,7 +10,7 @@ public sealed class ConvergenceProperties
 {
     private const int Steps = 60;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 300)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(0, 300)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

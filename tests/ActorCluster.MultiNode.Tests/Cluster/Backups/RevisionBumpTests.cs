@@ -10,7 +10,7 @@ namespace ActorCluster.MultiNode.Tests.Backups;
 public sealed class RevisionBumpTests
 {
     [Fact]
-    public void A_bump_keeps_exactly_the_live_keys_wherever_blocks_end() => Assert.All(Enumerable.Range(0, Tier.Pick(30, 300)), seed =>
+    public void A_bump_keeps_exactly_the_live_keys_wherever_blocks_end() => Assert.All(Tier.Seeds(0, Tier.Pick(30, 300)), seed =>
     {
         var (random, import, live) = (new Random(seed), new StateImport(default), new SortedDictionary<byte, KeyValue>());
         foreach (var revision in Enumerable.Range(2, seed % 60).Select(number => new Revision(number)))

@@ -19,7 +19,7 @@ public sealed class ArchiveSimulationTests
     [Fact]
     public async Task A_restore_to_any_index_has_the_hash_of_the_live_state()
     {
-        for (var seed = 0; seed < Tier.Pick(4, 40); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(4, 40)))
         {
             var failure = await Record.ExceptionAsync(new Run(seed, PlantedBug.None).CheckAsync);
             Assert.True(failure is null, $"seed {seed}: {failure}");

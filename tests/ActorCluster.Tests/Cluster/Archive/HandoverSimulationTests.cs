@@ -19,7 +19,7 @@ public sealed class HandoverSimulationTests(ITestOutputHelper output)
     public async Task A_successor_has_every_acknowledged_write_and_is_the_only_writer()
     {
         HashSet<string> transitions = [];
-        for (var seed = 0; seed < Tier.Pick(150, 5000); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(150, 5000)))
         {
             var run = new SimulatedService(seed, HandoverBug.None);
             var failure = await Record.ExceptionAsync(run.CheckAsync);

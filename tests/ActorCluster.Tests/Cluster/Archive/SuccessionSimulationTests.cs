@@ -32,7 +32,7 @@ public sealed class SuccessionSimulationTests
     public async Task Production_keeps_every_archived_write_through_its_successors()
     {
         var successions = 0;
-        for (var seed = 0; seed < Tier.Pick(3, 100); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(3, 100)))
         {
             var run = new Run(seed, Bug.None);
             var failure = await Record.ExceptionAsync(run.CheckAsync);

@@ -13,7 +13,7 @@ public sealed class MessagePiecesTests
     [Fact]
     public void The_pieces_make_the_same_message_under_any_seed()
     {
-        for (var seed = 0; seed < 100; seed++)
+        foreach (var seed in Tier.Seeds(0, 100))
         {
             var random = new Random(seed);
             var pairs = Enumerable.Range(0, random.Next(40)).Select(_ => Pair(random.GetItems(Sizes, 1)[0], random)).ToList();

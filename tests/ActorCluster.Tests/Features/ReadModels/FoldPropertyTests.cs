@@ -45,7 +45,7 @@ public sealed class FoldPropertyTests(PostgresServer server)
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable("READ_MODEL_SEEDS"), out var many) ? many
             : database == "sqlite" ? Tier.Pick(1, 4) : 1;
-        for (var seed = 1; seed <= seeds; seed++)
+        foreach (var seed in Tier.Seeds(1, seeds))
         {
             using var bench = server.Bench(database);
             await new FoldPropertyTests(server).RunAsync(bench, database != "sqlite", seed);

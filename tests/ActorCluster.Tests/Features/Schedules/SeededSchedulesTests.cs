@@ -26,7 +26,7 @@ public sealed class SeededSchedulesTests
     public static IEnumerable<object[]> Runs =>
         from scenario in Tier.Pick<SeededScenario[]>(
             [SeededScenario.LeaderCrash], [SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything])
-        from seed in Enumerable.Range(1, Tier.Pick(1, 5))
+        from seed in Tier.Seeds(1, Tier.Pick(1, 5))
         select new object[] { scenario, seed };
 
     [Theory]

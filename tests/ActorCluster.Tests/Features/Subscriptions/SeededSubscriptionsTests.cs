@@ -22,7 +22,7 @@ public sealed class SeededSubscriptionsTests
 
     public static IEnumerable<object[]> Runs =>
         from scenario in new[] { SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything }
-        from seed in Enumerable.Range(1, 3)
+        from seed in Tier.Seeds(1, 3)
         select new object[] { scenario, seed };
 
     [Theory]

@@ -18,7 +18,7 @@ public sealed class HoconRoundTripTests
     ];
 
     /// <summary>The number is the seed.</summary>
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, 20)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

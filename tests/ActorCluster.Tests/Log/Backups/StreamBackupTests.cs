@@ -30,7 +30,7 @@ public sealed class StreamBackupTests
     /// <summary>Later bases reuse the batches of earlier ones.</summary>
     private readonly Dictionary<BatchId, ReadOnlyMemory<byte>> _archived = [];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(1, 10))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, Tier.Pick(1, 10))];
 
     [Fact]
     public void A_backup_with_streams_can_be_restored_paused()

@@ -14,7 +14,7 @@ public sealed class SegmentLogTests
 
     [Fact]
     public void No_confirmed_event_is_lost_and_no_crash_is_taken_for_damage() =>
-        Assert.All(Enumerable.Range(1, Tier.Pick(30, 3000)), seed => Assert.Null(ProblemUnder(seed, skipsFlushes: false)));
+        Assert.All(Tier.Seeds(1, Tier.Pick(30, 3000)), seed => Assert.Null(ProblemUnder(seed, skipsFlushes: false)));
 
     [Fact]
     public void A_missing_flush_is_found() => Assert.NotNull(ProblemUnder(seed: 1, skipsFlushes: true));

@@ -17,7 +17,7 @@ public sealed class BatchTransferTests
         _follower = new(_history.Log);
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Tier.Pick(3, 100))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(0, Tier.Pick(3, 100))];
 
     [Theory]
     [InlineData("plain", true)]

@@ -23,7 +23,7 @@ public sealed class CrashedStoreTests : IDisposable
         Stores = StoreFolder.TemporaryIn(Path.GetTempPath(), Assert.Fail),
     };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(2, 30))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(1, Tier.Pick(2, 30))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

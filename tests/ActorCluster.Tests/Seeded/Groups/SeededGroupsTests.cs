@@ -7,7 +7,7 @@ public sealed class SeededGroupsTests
     public static IEnumerable<object[]> Runs =>
         from scenario in Tier.Pick<SeededScenario[]>(
             [SeededScenario.Everything], [SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything])
-        from seed in Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("ACTORCLUSTER_GROUP_SEEDS") ?? Tier.Pick("1", "2")))
+        from seed in Tier.Seeds(1, int.Parse(Environment.GetEnvironmentVariable("ACTORCLUSTER_GROUP_SEEDS") ?? Tier.Pick("1", "2")))
         select new object[] { scenario, seed };
 
     [Theory]

@@ -17,7 +17,7 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
     {
         var clock = Stopwatch.StartNew();
         var results = new List<SeededResult>();
-        for (var seed = 1; seed <= Seeds; seed++)
+        foreach (var seed in Tier.Seeds(1, Seeds))
         {
             var result = SeededRun.Run(SeededScenario.Orders, seed);
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");

@@ -185,7 +185,7 @@ public sealed class LostEventsTests
     [Fact]
     public void Under_any_seed_retention_and_compaction_go_on_and_the_totals_stay_exact()
     {
-        for (var seed = 0; seed < Tier.Pick(200, 3000); seed++)
+        foreach (var seed in Tier.Seeds(0, Tier.Pick(200, 3000)))
         {
             var failure = Record.Exception(() => new LostEventsTests().Simulate(new(seed)));
             Assert.True(failure is null, $"seed {seed}: {failure}");

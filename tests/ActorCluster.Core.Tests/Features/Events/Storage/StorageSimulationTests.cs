@@ -22,7 +22,7 @@ public sealed class StorageSimulationTests
     private readonly List<(long Now, Operation Operation)> _sinceSnapshot = [];
     private (StateCursor Cursor, IReadOnlyList<EventChunk> Chunks)? _snapshot;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Tier.Pick(6, 120))];
+    public static TheoryData<int> Seeds => [.. Tier.Seeds(0, Tier.Pick(6, 120))];
 
     private int Partitions => _plain.Topic.Partitions ?? 1;
 

@@ -6,7 +6,7 @@ public sealed class LoopSimulationTests
 {
     [Fact]
     public void A_loop_that_consumes_transforms_and_produces_is_exact_for_every_reader_under_seeds() =>
-        Assert.All(Enumerable.Range(0, Tier.Pick(10, 500)), seed => Assert.Empty(new LoopSimulation(seed, LoopBug.None).Run()));
+        Assert.All(Tier.Seeds(0, Tier.Pick(10, 500)), seed => Assert.Empty(new LoopSimulation(seed, LoopBug.None).Run()));
 
     [Theory]
     [InlineData(LoopBug.BatchLosesItsFlag, Anomaly.AbortedRead)]

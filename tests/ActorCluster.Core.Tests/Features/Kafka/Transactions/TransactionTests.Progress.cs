@@ -65,7 +65,7 @@ public sealed partial class TransactionTests
 
     [Fact]
     public void A_group_that_commits_only_after_records_reads_them_all_and_empties_the_topic_under_seeds() =>
-        Assert.All(Enumerable.Range(0, Tier.Pick(10, 300)), seed => new TransactionTests().ConsumeBesideTransactions(new(seed)));
+        Assert.All(Tier.Seeds(0, Tier.Pick(10, 300)), seed => new TransactionTests().ConsumeBesideTransactions(new(seed)));
 
     private void ConsumeBesideTransactions(Random random)
     {

@@ -146,7 +146,7 @@ public sealed class EtcdSnapshotTests
     {
         Assert.Equal(25, Read(file).State.Revision.Value);
         var places = Enumerable.Range(4, file.Length - 4).Where(at => file.AsSpan(at - 4, 5).ContainsAnyExcept("\00"u8)).ToArray();
-        Assert.All(Enumerable.Range(0, Tier.Pick(200, 2_000)), seed =>
+        Assert.All(Tier.Seeds(0, Tier.Pick(200, 2_000)), seed =>
         {
             var (random, bytes) = (new Random(seed), file.ToArray());
             bytes[places[random.Next(places.Length)]] ^= (byte)(1 << random.Next(8));

@@ -7,7 +7,7 @@ namespace ActorCluster.Tests.Sagas.Simulation;
 public class SagaSimulationTests
 {
     [Fact]
-    public void The_invariants_hold() => Assert.All(Enumerable.Range(1, 8), seed => Assert.NotEmpty(SagaSimulation.Run(seed)));
+    public void The_invariants_hold() => Assert.All(Tier.Seeds(1, 8), seed => Assert.NotEmpty(SagaSimulation.Run(seed)));
 
     [Fact, Long]
     public void The_invariants_hold_and_the_runs_meet_every_outcome()
