@@ -48,7 +48,10 @@ internal sealed class IdColumns(ISqlExpressionFactory sql, IRelationalTypeMappin
         var unwrap = Expression.Lambda(Expression.MakeMemberAccess(id, property), id);
         var wrap = Expression.Lambda(Expression.Call(typeof(IdColumn), nameof(IdColumn.Read), [id.Type, value.Type], value), value);
         var converter = typeof(ValueConverter<,>).MakeGenericType(id.Type, value.Type);
-        return (ValueConverter?)Activator.CreateInstance(converter, unwrap, wrap, null);
+
+        // EF Core 11 has two constructors that would take a null as their third argument.
+        var constructor = converter.GetConstructor([unwrap.GetType(), wrap.GetType(), typeof(ConverterMappingHints)])!;
+        return (ValueConverter)constructor.Invoke([unwrap, wrap, null]);
     }
 
     public SqlExpression? Translate(
