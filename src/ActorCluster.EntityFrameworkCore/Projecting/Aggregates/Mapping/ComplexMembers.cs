@@ -111,7 +111,7 @@ internal static class ComplexMembers
 
         if (!column.IsPrimitiveCollection)
         {
-            column.SetElementType(element);
+            ListColumns.Make(column, element);
         }
 
         return true;
