@@ -44,7 +44,7 @@ internal sealed class ShopLoad(string bank)
         return Eventually.HoldsAsync($"{count} orders are placed", () => Count >= count);
     }
 
-    /// <summary>Every acknowledged order must end once, in each table. The bank must keep the money of the paid ones, and no other.</summary>
+    /// <summary>Every acknowledged order must end once, in each table. The bank must keep only the money of the paid ones.</summary>
     public async Task JudgeAsync(string endpoints, params TemplateInstance[] instances)
     {
         await using var cluster = new ActorClusterClient(endpoints);

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace ActorCluster.Benchmarks.Upgrade;
 
-/// <summary>One process of a build of <see cref="TemplateBuilds"/>. Its folder has its database, and the data of an embedded node.</summary>
+/// <summary>One process of a build of <see cref="TemplateBuilds"/>. Its folder has its database and its node's data.</summary>
 internal sealed class TemplateInstance(ChildProgram program, string url, string endpoints) : IAsyncDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(url) };

@@ -50,7 +50,8 @@ public sealed class EarlierDefaultsTests : IAsyncLifetime
         {
             Assert.Equal(1, await workflows.OutputOfAsync<int>($"{place}-1"));
             Assert.Equal(["SeatHeld", "SeatViewed", "SeatSold"], await EventsOfAsync($"{place}-1"));
-            Assert.Equal(OrchestrationRuntimeStatus.Terminated, (await workflows.WaitForInstanceCompletionAsync($"{place}-2")).RuntimeStatus);
+            var canceled = await workflows.WaitForInstanceCompletionAsync($"{place}-2");
+            Assert.Equal(OrchestrationRuntimeStatus.Terminated, canceled.RuntimeStatus);
             Assert.Equal(["SeatHeld", "SeatReleased"], await EventsOfAsync($"{place}-2"));
             var failed = await workflows.WaitForInstanceCompletionAsync($"{place}-3", getInputsAndOutputs: true);
             Assert.Equal("the customer has left", failed.FailureDetails?.ErrorMessage);
@@ -73,7 +74,8 @@ public sealed class EarlierDefaultsTests : IAsyncLifetime
         }
         else
         {
-            var restore = await CommandLine.RunAsync("snapshot", "restore", Path.Combine(_recorded, "defaults.backup"), "--data", _node.Folder);
+            var backup = Path.Combine(_recorded, "defaults.backup");
+            var restore = await CommandLine.RunAsync("snapshot", "restore", backup, "--data", _node.Folder);
             Assert.True(restore.ExitCode == 0, $"{restore}");
         }
 

@@ -26,7 +26,8 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
     public static void AddTo(IServiceCollection services)
     {
         services.AddSingleton<ServiceFormat>().AddSingleton<IHostedWork>(host => host.GetRequiredService<ServiceFormat>());
-        CheckedPart.Add(services, host => [new(CheckStage.Format, Subject, Spaces: null, host.GetRequiredService<ServiceFormat>().NoteAsync)]);
+        CheckedPart.Add(services, host =>
+            [new(CheckStage.Format, Subject, Spaces: null, host.GetRequiredService<ServiceFormat>().NoteAsync)]);
     }
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)

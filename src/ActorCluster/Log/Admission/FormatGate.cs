@@ -46,7 +46,7 @@ internal sealed class FormatGate(
     /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
     public IReadOnlyList<NodeId> Unsupported => HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
 
-    /// <summary>The format that the data has or may get without a request, and the members that keep it there by their last answers.</summary>
+    /// <summary>The format that the data has or gets by itself, and the members that keep it there, by their last answers.</summary>
     public FormatStatus Status
     {
         get
@@ -55,7 +55,8 @@ internal sealed class FormatGate(
             var holders = Array.FindAll(below, member => _answers.GetValueOrDefault(member)?.HoldsFormat == true);
             return new(Math.Max(Agreed, Minimum), LogFormat.Known, NamesOf(holders), NamesOf(below.Except(holders)));
 
-            static string[] NamesOf(IEnumerable<NodeId> members) => [.. members.Select(member => member.Name).Order(StringComparer.Ordinal)];
+            static string[] NamesOf(IEnumerable<NodeId> members) =>
+                [.. members.Select(member => member.Name).Order(StringComparer.Ordinal)];
         }
     }
 

@@ -98,7 +98,8 @@ public sealed class RollbackTests : IAsyncLifetime
 
         Assert.EndsWith($"space 'used' is not restored: this needs log format 11, but {Held}", refusal.Message);
         Assert.Equal((10, 11), ((await StatusOfAsync(held)).Format, (await StatusOfAsync(open)).Format));
-        Assert.Contains(await open.Node.Replica.StoredAuditAsync(), each => each.Change.Text() == "cluster.format the restore of space used");
+        var trail = await open.Node.Replica.StoredAuditAsync();
+        Assert.Contains(trail, each => each.Change.Text() == "cluster.format the restore of space used");
 
         Task RestoreAsync(EventNode node, string space) =>
             node.Client.Spaces.RestoreAsync(space, new MemoryStream(backup), new SpaceRestoreOptions { FromSpace = space });
@@ -168,7 +169,15 @@ public sealed class RollbackTests : IAsyncLifetime
             await cluster.CommitAsync(commit => commit.UpdateAsync<Ticket>(id, _ => [new Opened()]));
             await Eventually.HoldsAsync("the workflow waits", async () =>
                 (await workflows.GetInstanceAsync(id, getInputsAndOutputs: true))?.SerializedCustomStatus is not null);
-            await (id == "cancel" ? cluster.CommitAsync(new AtomicCommit().CancelWorkflow(id, "why")) : workflows.RaiseEventAsync(id, "outcome", id));
+            if (id == "cancel")
+            {
+                await cluster.CommitAsync(new AtomicCommit().CancelWorkflow(id, "why"));
+            }
+            else
+            {
+                await workflows.RaiseEventAsync(id, "outcome", id);
+            }
+
             await workflows.WaitForInstanceCompletionAsync(id);
         }));
         await workflows.PurgeInstanceAsync("solve");
