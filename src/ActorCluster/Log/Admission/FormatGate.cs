@@ -124,7 +124,10 @@ internal sealed class FormatGate(
         return !isBlocked && await AttemptOnceAsync(target, need).WaitAsync(token) ? null : RefusalOf(target);
     }
 
-    /// <summary>Asks the members that may lack the latest format. Call it regularly: a member may be down when it matters.</summary>
+    /// <summary>
+    /// Call it regularly: a member may be down when it matters. The cluster asks all members, because one that was ready may have restarted
+    /// with a hold or the previous release. A space asks only those that may lack the latest format.
+    /// </summary>
     public Task SurveyAsync()
     {
         lock (_gate)
@@ -134,7 +137,7 @@ internal sealed class FormatGate(
 
         async Task AskAgainAsync()
         {
-            await AskAsync(MembersBelow(LogFormat.Known));
+            await AskAsync(Cluster is null ? Members : MembersBelow(LogFormat.Known));
             _blockers = _blockers.Length > 0 ? MembersBelow(LogFormat.Known) : _blockers;
         }
     }

@@ -140,6 +140,22 @@ public sealed class FormatGateTests
         Assert.Null((await SendAsync(Latest)).Failure);
     }
 
+    [Theory]
+    [InlineData(LogFormat.Known, true, "hold-log-format of n2")]
+    [InlineData(LogFormat.Minimum, false, "n2: upgrade")]
+    public async Task A_member_that_restarts_with_a_hold_or_the_previous_release_still_blocks_while_it_is_down(
+        int format, bool holds, string cause)
+    {
+        await _gate.SurveyAsync();
+        _formatOfPeer = format;
+        _peerHolds = holds;
+        await _gate.SurveyAsync();
+        _formatOfPeer = null;
+
+        Assert.Contains(cause, (await SendAsync(Latest)).Failure?.Message);
+        Assert.Empty(_log);
+    }
+
     [Fact]
     public async Task A_space_takes_the_format_of_the_cluster_only_when_it_needs_it_also_while_a_member_is_down()
     {
