@@ -20,7 +20,7 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
     private volatile bool _isAgreed;
     private volatile WorkProblem? _problem;
 
-    /// <summary>A start that fails for another reason should leave the way back open.</summary>
+    /// <summary>A start that fails for another reason leaves the way back open, unless its worker has connected before.</summary>
     public ClaimOrder ClaimOrder => ClaimOrder.Irreversible;
 
     public static void AddTo(IServiceCollection services)

@@ -11,6 +11,7 @@ using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
@@ -81,6 +82,72 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal($"the defaults of 0.11 need log format 11, but {Held}", refusal.Message);
         Assert.Empty(node.Node.Replica.WorkflowService.Sessions);
         Assert.EndsWith("can return to release 0.10. It is held there by n1.", (await StatusOfAsync(node)).Describe());
+    }
+
+    [Fact]
+    public async Task A_start_that_is_refused_a_name_leaves_the_way_back_open()
+    {
+        var node = await StartNodeAsync();
+        await Build(node, Previous, hasWorker: true).StartAsync();
+        var second = Build(node, Latest, hasWorker: true, name: "second");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => second.StartAsync());
+
+        Assert.Contains("belongs to service 'desk'", refusal.Message);
+        var overview = await node.CallAsync(200, "GET /ui/api/overview");
+        Assert.Equal("The data has log format 10, and can return to release 0.10.", overview.GetProperty("rollback").GetString());
+    }
+
+    [Fact]
+    public async Task A_user_of_one_space_can_end_it_and_is_named()
+    {
+        var node = await StartNodeAsync();
+        using var own = node.Node.CreateClient();
+        await own.Spaces.CreateAsync("acme");
+        await own.Auth.AddUserAsync("root", "secret");
+        await own.Auth.AddUserAsync("shop", "secret");
+        await own.Auth.AddRoleAsync("shop");
+        await own.Auth.GrantRoleAsync("shop", "shop");
+        await own.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "+spaces/acme/"));
+        await own.Auth.EnableAsync();
+
+        await Build($"{node.Node.Settings.Self.Client};Space=acme;User=shop;Password=secret", Latest, hasWorker: false).StartAsync();
+
+        var record = await Eventually.GetAsync("the members have agreed", async () =>
+            (await node.Node.Replica.StoredAuditAsync()).SingleOrDefault(each => each.Change.Action == "cluster.format"));
+        Assert.Equal("shop", record.Caller.User);
+    }
+
+    [Fact]
+    public async Task A_service_names_a_member_that_has_never_answered_and_gets_its_format_once_that_is_back()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        await cluster.KillAsync(cluster.Nodes[2]);
+        await cluster.KillAsync(cluster.Nodes[0]);
+        await cluster.StartNodesAsync([new("n1")]);
+        var node = cluster.Nodes[0];
+        var listener = await ClientListener.StartAsync(node);
+        try
+        {
+            using var host = Build($"{node.Settings.Self.Client}", Latest, hasWorker: false);
+            var health = host.Services.GetRequiredService<HealthCheckService>();
+
+            await host.StartAsync();
+
+            await Eventually.HoldsAsync("the instance names the member", WaitsForMemberAsync);
+            Assert.False(node.Replica.Formats.HasAgreedOn(LogFormat.Known));
+            await cluster.StartNodesAsync([new("n3")]);
+            await Eventually.HoldsAsync("the instance waits no longer", async () => !await WaitsForMemberAsync());
+            await Eventually.HoldsAsync("the members have agreed", () => node.Replica.Formats.HasAgreedOn(LogFormat.Known));
+
+            async Task<bool> WaitsForMemberAsync() =>
+                (await health.CheckHealthAsync()).Entries[ActorClusterServiceDeclaration.HealthCheck] is
+                { Status: HealthStatus.Degraded, Description: { } problem } && problem.Contains("upgrade or start n3");
+        }
+        finally
+        {
+            await listener.StopAsync();
+        }
     }
 
     [Fact]
@@ -194,16 +261,19 @@ public sealed class RollbackTests : IAsyncLifetime
         return node;
     }
 
-    private IHost Build(EventNode node, ReleaseDefaults? defaults, bool hasWorker, string space = "default")
+    private IHost Build(EventNode node, ReleaseDefaults? defaults, bool hasWorker, string space = "default", string name = "desk") =>
+        Build($"{node.Node.Settings.Self.Client};Space={space}", defaults, hasWorker, name);
+
+    private IHost Build(string connection, ReleaseDefaults? defaults, bool hasWorker, string name = "desk")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterClient($"Endpoints={node.Node.Settings.Self.Client};Space={space}");
-        builder.Services.AddAggregate<Ticket>().AddConsumer<StartHandling>("handling");
+        builder.Services.AddActorClusterClient($"Endpoints={connection}");
         if (defaults is { } release)
         {
-            builder.Services.AddActorClusterService("desk", release, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
+            builder.Services.AddActorClusterService(name, release, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
         }
 
+        builder.Services.AddAggregate<Ticket>().AddConsumer<StartHandling>("handling");
         if (hasWorker)
         {
             builder.Services.AddWorkflows(tasks => tasks
