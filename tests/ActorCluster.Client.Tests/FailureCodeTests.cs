@@ -2,7 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Grpc;
-using ActorCluster.Workflows;
+using ActorCluster.Workflows.Transport;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;

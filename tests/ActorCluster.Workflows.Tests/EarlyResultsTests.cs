@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Worker;
 using Google.Protobuf;
 using Grpc.Core;

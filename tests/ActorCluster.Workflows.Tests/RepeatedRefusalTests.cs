@@ -6,6 +6,7 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Routing;
 using ActorCluster.View;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Transport;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;

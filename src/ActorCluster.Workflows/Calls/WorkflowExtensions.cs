@@ -2,6 +2,8 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Commits;
+using ActorCluster.Workflows.Compensation;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;

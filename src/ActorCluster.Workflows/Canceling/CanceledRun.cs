@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Canceling;

@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Compensation;
 using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 

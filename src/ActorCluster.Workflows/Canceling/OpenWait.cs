@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Compensation;
 using Dtfx = DurableTask.Core;
 
 namespace ActorCluster.Workflows.Canceling;

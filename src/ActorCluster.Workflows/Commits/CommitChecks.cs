@@ -7,7 +7,7 @@ using Grpc.Core;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Workflows.Worker;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>
 /// Tries the events of a turn's commits on their aggregates. An orchestrator may not read a stream, so the worker does that before it

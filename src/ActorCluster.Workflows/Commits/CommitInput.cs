@@ -4,9 +4,10 @@ using System.Text.Json.Serialization;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Workflows.Values;
 using Google.Protobuf;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>
 /// The input of the reserved activity that commits. <see cref="ClusterDataConverter"/> writes it with the application's options; the SDK's

@@ -1,8 +1,9 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>What a step does between two attempts at its commit. This is orchestrator code.</summary>
 internal static class CommitPauses

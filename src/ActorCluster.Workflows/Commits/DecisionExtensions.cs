@@ -1,6 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Commits;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

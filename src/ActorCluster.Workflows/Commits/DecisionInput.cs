@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>The input of a step that decides. The worker runs the function, and sends its outcome in place of this input.</summary>
 /// <param name="Decide">Fills the commit, and returns the step's result.</param>

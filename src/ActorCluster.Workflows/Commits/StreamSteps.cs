@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>
 /// Runs one orchestrator's updates of a stream in their order. Together they would decide on one version, and all but one would lose. This

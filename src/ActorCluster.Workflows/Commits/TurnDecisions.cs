@@ -9,7 +9,7 @@ using Grpc.Core;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Workflows.Worker;
+namespace ActorCluster.Workflows.Commits;
 
 /// <summary>
 /// Runs the decisions that one turn asks for, before the worker sends the turn. The SDK's response has only the actions that the history

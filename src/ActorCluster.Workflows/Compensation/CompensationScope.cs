@@ -1,5 +1,6 @@
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

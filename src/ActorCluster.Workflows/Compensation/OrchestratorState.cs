@@ -5,7 +5,7 @@ using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Compensation;
 
 /// <summary>What the scopes of one run of an orchestrator share. It takes no action number, so it changes no replay.</summary>
 internal sealed class OrchestratorState

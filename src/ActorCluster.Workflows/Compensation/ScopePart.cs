@@ -1,4 +1,4 @@
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Compensation;
 
 /// <summary>The steps of a scope, or its compensations. <see cref="Current"/> flows with the orchestrator's code.</summary>
 internal sealed record ScopePart(CompensationScope Scope, bool IsCompensation)

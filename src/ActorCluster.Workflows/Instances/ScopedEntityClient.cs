@@ -2,7 +2,7 @@ using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client.Entities;
 using Microsoft.DurableTask.Entities;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Instances;
 
 /// <summary>The entities of a <see cref="ScopedTaskClient"/>.</summary>
 internal sealed class ScopedEntityClient(DurableEntityClient inner) : DurableEntityClient(inner.Name)

@@ -2,7 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Instances;
 
 /// <summary>Fetches each page of a query in the <see cref="SpaceScope"/> in which the query was made, whichever code reads it.</summary>
 internal sealed class ScopedPages<T>(AsyncPageable<T> source) : AsyncPageable<T>

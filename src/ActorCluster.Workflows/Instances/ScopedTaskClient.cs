@@ -1,6 +1,7 @@
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Transport;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -9,7 +10,7 @@ using Microsoft.DurableTask.Client.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Instances;
 
 /// <summary>The SDK's sealed gRPC client, with queries that stay in their space: see <see cref="ScopedPages{T}"/>.</summary>
 internal sealed class ScopedTaskClient(string name, IServiceProvider services) : DurableTaskClient(name)

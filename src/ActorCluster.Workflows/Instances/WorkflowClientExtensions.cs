@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Instances;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 

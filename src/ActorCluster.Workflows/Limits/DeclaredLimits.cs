@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using ActorCluster.Client.Wire;
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows.Worker;
+namespace ActorCluster.Workflows.Limits;
 
 /// <summary>The limits and breakers that a worker declares each time it connects, by name.</summary>
 internal sealed class DeclaredLimits

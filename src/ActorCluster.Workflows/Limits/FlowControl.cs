@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Workflows.Limits;
 using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;

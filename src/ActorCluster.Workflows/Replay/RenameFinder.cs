@@ -1,4 +1,5 @@
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Replay;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Workflows.Transport;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Microsoft.DurableTask;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Workflows.Values;
 using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 

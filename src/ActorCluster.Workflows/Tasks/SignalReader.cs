@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Tasks;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Entities;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Transport;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;

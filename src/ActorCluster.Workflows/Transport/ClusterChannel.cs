@@ -1,12 +1,13 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Values;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>A gRPC channel over the connections of the host's <see cref="IActorCluster"/>, shared by its worker and its client.</summary>
 internal sealed class ClusterChannel : IDisposable
@@ -39,7 +40,7 @@ internal sealed class ClusterChannel : IDisposable
         Values = ConverterOf(services, values);
     }
 
-    public CallInvoker Invoker { get; }
+    public CallInvoker Invoker { get; init; }
 
     /// <summary>Null in a replay.</summary>
     public ClusterCalls? Calls { get; }

@@ -4,7 +4,7 @@ using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>Repeats the SDK's calls by the client's rules: at another node, and only if that is safe. Thread-safe.</summary>
 internal sealed class Failover(ClusterCalls cluster)

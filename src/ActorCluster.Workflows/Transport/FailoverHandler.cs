@@ -1,7 +1,7 @@
 using System.Net;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>
 /// Sends the requests of a gRPC channel with <see cref="Failover"/>. The SDK itself reopens a stream that breaks after its response has

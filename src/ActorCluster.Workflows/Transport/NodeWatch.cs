@@ -3,7 +3,7 @@ using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Routing;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>
 /// Chooses a worker's node, and finds out that it is cut off: it is silent or knows no leader, while another node knows one. During an

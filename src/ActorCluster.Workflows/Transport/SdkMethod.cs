@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>A gRPC method that the SDK or the worker calls, and how it may be repeated.</summary>
 internal sealed class SdkMethod

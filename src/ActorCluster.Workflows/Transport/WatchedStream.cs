@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Transport;
 
 /// <summary>The body of a worker's stream. It breaks when its node is cut off, and the worker's next stream goes to another node.</summary>
 internal sealed class WatchedStream : Stream

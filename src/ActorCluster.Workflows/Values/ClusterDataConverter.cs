@@ -2,9 +2,10 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Commits;
 using Microsoft.DurableTask;
 
-namespace ActorCluster.Workflows;
+namespace ActorCluster.Workflows.Values;
 
 /// <summary>Converts inputs, results and state with the checks of keys and events, and reads names in any case.</summary>
 internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter

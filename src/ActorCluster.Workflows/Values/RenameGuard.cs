@@ -1,11 +1,12 @@
 using System.Text.Json;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Workflows.Worker;
+namespace ActorCluster.Workflows.Values;
 
 /// <summary>The converter of a worker that refuses a stored value instead of reading a renamed member as its default.</summary>
 /// <param name="values">Converts the values.</param>

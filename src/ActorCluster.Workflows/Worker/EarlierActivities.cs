@@ -1,5 +1,6 @@
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Transport;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using P = Microsoft.DurableTask.Protobuf;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Transport;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Values;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;

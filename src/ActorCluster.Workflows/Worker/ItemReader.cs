@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Values;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
 

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Commits;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 

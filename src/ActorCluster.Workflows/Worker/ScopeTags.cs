@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Workflows.Canceling;
-using ActorCluster.Workflows.Tasks;
+using ActorCluster.Workflows.Commits;
+using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using P = Microsoft.DurableTask.Protobuf;

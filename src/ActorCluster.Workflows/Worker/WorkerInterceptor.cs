@@ -1,6 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Limits;
+using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

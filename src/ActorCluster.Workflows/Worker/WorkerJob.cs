@@ -1,6 +1,7 @@
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Tasks;
+using ActorCluster.Workflows.Transport;
 using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
