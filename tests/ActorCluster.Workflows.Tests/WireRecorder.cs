@@ -1,0 +1,94 @@
+using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Worker;
+using Google.Protobuf.Collections;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Microsoft.Extensions.DependencyInjection;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>
+/// Notes what passes between a worker and its node, below all of the worker's own code. It refuses early turns, which the node may drop.
+/// The lines are ordered by instance and action, because timing decides which events share a turn.
+/// </summary>
+internal sealed class WireRecorder : Interceptor
+{
+    private readonly SortedSet<string> _lines = new(StringComparer.Ordinal);
+
+    public List<string> Lines
+    {
+        get
+        {
+            lock (_lines)
+            {
+                return [.. _lines];
+            }
+        }
+    }
+
+    /// <summary>Call it before <c>AddWorkflows</c>.</summary>
+    public IServiceCollection AddTo(IServiceCollection services) => services
+        .AddKeyedSingleton(this, (host, _) => new ClusterChannel(host))
+        .AddSingleton(host => new ClusterChannel(host)
+        {
+            Invoker = host.GetRequiredKeyedService<ClusterChannel>(this).Invoker.Intercept(this),
+        });
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation) =>
+        ObservedStream<TResponse>.Around(continuation(request, context), received =>
+        {
+            if (received is P.WorkItem { ActivityRequest: { } call })
+            {
+                Note(call.OrchestrationInstance.InstanceId, call.TaskId, $"2 request {call.Name} {call.Input}{TextOf(call.Tags)}");
+            }
+        });
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+    {
+        switch (request)
+        {
+            case Completions:
+                throw new RpcException(new(StatusCode.Unimplemented, "no early turns"));
+            case P.ActivityResponse result:
+                Note(result.InstanceId, result.TaskId, $"3 result {result.Result ?? TextOf(result.FailureDetails)}");
+                break;
+            case P.OrchestratorResponse turn:
+                turn.Actions.ToList().ForEach(action => Note(turn.InstanceId, action.Id, $"1 {TextOf(action)}"));
+                break;
+        }
+
+        return continuation(request, context);
+    }
+
+    private static string TextOf(P.OrchestratorAction action) => action switch
+    {
+        { ScheduleTask: { } call } => $"activity {call.Name} {call.Input}{TextOf(call.Tags)}",
+        { CreateSubOrchestration: { } child } => $"child {child.Name} {child.InstanceId} {child.Input ?? "no input"}{TextOf(child.Tags)}",
+        { SendEvent: { Instance.InstanceId: ['@', ..] } sent } => $"entity {sent.Instance.InstanceId} {sent.Data.Split(",\"id\"")[0]}",
+        { SendEvent: { } sent } => $"event {sent.Name} to {sent.Instance.InstanceId} {sent.Data ?? "no data"}",
+        { CompleteOrchestration: { } end } => $"end {end.OrchestrationStatus} {end.Result ?? "no output"}{TextOf(end.Tags)}",
+        _ => $"{action.OrchestratorActionTypeCase}",
+    };
+
+    private static string TextOf(P.TaskFailureDetails? failure) =>
+        failure is null ? "none" : $"{failure.ErrorType}: {failure.ErrorMessage}";
+
+    private static string TextOf(MapField<string, string> tags) =>
+        string.Concat(tags.OrderBy(tag => tag.Key, StringComparer.Ordinal).Select(tag => $" {tag.Key}={tag.Value}"));
+
+    private void Note(string instanceId, int action, string text)
+    {
+        lock (_lines)
+        {
+            _lines.Add($"{instanceId} {action:00}.{text}".TrimEnd());
+        }
+    }
+}
