@@ -4,12 +4,15 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Instances;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Limits;
 using ActorCluster.Workflows.Replay;
+using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Values;
@@ -62,11 +65,9 @@ public static class WorkflowServices
         }
 
         WorkerTasks.AddTo(services);
-        services.TryAddSingleton<RunningTurns>();
         services.TryAddSingleton<FailureLog>();
         services.TryAddSingleton<ResponseReview>();
         services.TryAddSingleton<HeldWork>();
-        services.TryAddSingleton<ItemDefaults>();
         services.TryAddSingleton<WorkerConnection>();
         services.TryAddSingleton<WorkReporter>();
         if (Handover.TryAdd<OwnWorker>(services))
@@ -82,19 +83,15 @@ public static class WorkflowServices
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel, HeldWork, WorkerConnection, IServiceProvider>((options, channel, work, connection, host) =>
-                options.CallInvoker = InvokerOf(host, worker.Name, channel, work, connection));
-        services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).PostConfigure<ClusterChannel, ILoggerFactory>(
-            (options, channel, logs) => HeaderInterceptor.PutSecond(options.Interceptors, channel, logs));
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
-            .PostConfigure<ClusterChannel>((options, channel) => EarlierActivities.PutFirst(options.Interceptors, channel));
+                options.CallInvoker = InvokerOf(host, worker.Name, channel, work, connection))
+            .Validate<IServiceProvider, HeldWork>(PutTicketsFirst);
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(
             worker.Name, options => options.Capabilities.Add(Microsoft.DurableTask.Protobuf.WorkerCapability.LargePayloads));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
-            .Validate(ScopeTags.WrapConverter);
+            .Validate(PutStepsFirst);
         return worker;
     }
 
@@ -201,14 +198,34 @@ public static class WorkflowServices
         IServiceProvider services, string worker, ClusterChannel channel, HeldWork work, WorkerConnection connection)
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        var turns = services.GetRequiredService<RunningTurns>();
-        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), turns, stopping)
+        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), stopping)
         {
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
             Connection = connection,
             Review = services.GetRequiredService<ResponseReview>(),
-            Defaults = services.GetRequiredService<ItemDefaults>(),
         });
+    }
+
+    /// <summary>
+    /// This and <see cref="PutStepsFirst"/> run as the options' validation, which alone follows every <c>PostConfigure</c> of the
+    /// application. Both always return true.
+    /// </summary>
+    internal static bool PutTicketsFirst(GrpcDurableTaskWorkerOptions options, IServiceProvider services, HeldWork work)
+    {
+        if (options.Interceptors is [TicketInterceptor, ..])
+        {
+            options.Interceptors.RemoveAt(0);
+        }
+
+        var headers = services.GetRequiredService<ClusterChannel>().Calls is { } calls ? EventHeaders.Of(calls) : null;
+        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>()));
+        return true;
+    }
+
+    private static bool PutStepsFirst(DurableTaskWorkerOptions options)
+    {
+        options.DataConverter = options.DataConverter as StepConverter ?? new StepConverter(options.DataConverter);
+        return true;
     }
 
     /// <summary>

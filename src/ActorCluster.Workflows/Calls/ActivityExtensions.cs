@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

@@ -4,8 +4,8 @@ using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
-using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -53,16 +53,9 @@ public static class WorkflowExtensions
     }
 
     /// <summary>
-    /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, for a workflow's last step. If the code then returns, the
-    /// instance completes in the commit's own log entry. It needs a worker of <see cref="WorkflowServices.AddWorkflows"/>.
+    /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, but it outlasts a full disk or quota also without the defaults
+    /// of 0.10. Both methods leave the same steps in a history.
     /// </summary>
-    /// <remarks>
-    /// The code after this call runs ahead of the commit, so it should only return. If the commit is refused, that run has no effect
-    /// beyond its log messages, and this call throws in the next turn. Both methods leave the same steps in a history.
-    /// <para>
-    /// It outlasts a full disk or quota also without the defaults of 0.10.
-    /// </para>
-    /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes.</param>
     /// <param name="name">A name that each replay compares; null for none.</param>
@@ -72,10 +65,7 @@ public static class WorkflowExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(commit);
         var activity = string.IsNullOrEmpty(name) ? CommitActivity : $"{CommitActivity}:{name}";
-        if (!LastCommit.TrySend(context, activity, new(commit)))
-        {
-            await CommitUntilAcceptedAsync(context, activity, commit, isLast: true);
-        }
+        await CommitUntilAcceptedAsync(context, activity, commit, isLast: true);
     }
 
     /// <summary>An instance keeps the defaults that it began with, so a refusal that its history has replays as it did.</summary>
@@ -98,7 +88,7 @@ public static class WorkflowExtensions
         }
 
         bool IsRetried(string code) =>
-            RunningTurns.HasNewDefaults(context) ? CommitPauses.NeedsTime(code) : isLast && code == ErrorCodes.NoSpace;
+            RunningTurn.Current is { HasNewDefaults: true } ? CommitPauses.NeedsTime(code) : isLast && code == ErrorCodes.NoSpace;
     }
 
     private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Items;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -19,8 +19,16 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
     private readonly TimeProvider _time = services.GetService<TimeProvider>() ?? TimeProvider.System;
     private readonly ConcurrentDictionary<(string Kind, string Name), Repeats> _repeats = [];
 
-    public void InstanceFailed(RunningTurn turn, Exception? thrown, string message) =>
-        LogFailed(_log, thrown, turn.InstanceId, NameOf(turn), message);
+    public void InstanceFailed(RunningTurn turn, Exception? thrown, string message)
+    {
+        if (!turn.IsFailureLogged)
+        {
+            turn.IsFailureLogged = true;
+            LogFailed(_log, thrown, turn.InstanceId, NameOf(turn), message);
+        }
+    }
+
+    public void HeadersFailed(RunningTurn turn, Exception thrown) => LogHeadersFailed(_log, thrown, turn.InstanceId, thrown.Message);
 
     public void StepFailed(string instanceId, string step, Exception? thrown, string message)
     {
@@ -85,6 +93,12 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         "The code of workflow instance {InstanceId} of {Workflow} has ended, but the instance keeps running until its timer fires. "
         + "Cancel the token of a timer that has lost its race")]
     private static partial void LogTimerLeft(ILogger logger, string instanceId, string workflow);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Workflow instance '{InstanceId}' cannot commit and will retry, because the callback of AddEventHeaders threw: {Cause} "
+        + "The callback also runs in workers, where there is no HttpContext.")]
+    private static partial void LogHeadersFailed(ILogger logger, Exception exception, string instanceId, string cause);
 
     private sealed class Repeats
     {

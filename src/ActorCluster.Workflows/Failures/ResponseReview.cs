@@ -1,6 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Workflows.Canceling;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Items;
 using Microsoft.Extensions.Options;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -16,7 +16,7 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         if (response.FailureDetails is { } failure && activity is { Cancellation.IsCancellationRequested: false }
             && !outcomes.Value.Include(activity.Thrown))
         {
-            log.StepFailed(response.InstanceId, activity.Name, activity.Thrown, failure.ErrorMessage);
+            log.StepFailed(response.InstanceId, activity.Request.Name, activity.Thrown, failure.ErrorMessage);
         }
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Limits;
-using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;

@@ -24,6 +24,7 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
     private readonly RenameFinder _renames;
     private readonly ServiceProvider _provider;
     private readonly List<IHostedService> _started = [];
+    private int _count;
 
     public ReplayWorker(Action<DurableTaskRegistry> tasks, WorkflowReplayOptions options, ValueSerializer values)
     {
@@ -76,7 +77,7 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
     /// <summary>Returns the actions that the code asks for; null if the worker gives the turn back.</summary>
     private async Task<List<P.OrchestratorAction>?> RunAsync(P.OrchestratorRequest turn, CancellationToken cancellation)
     {
-        _turns.Writer.TryWrite(new() { OrchestratorRequest = turn, CompletionToken = "replay" });
+        _turns.Writer.TryWrite(new() { OrchestratorRequest = turn, CompletionToken = $"replay-{++_count}" });
         List<P.OrchestratorAction> actions = [];
         while (await _responses.Reader.ReadAsync(cancellation).ConfigureAwait(false) is { } response)
         {

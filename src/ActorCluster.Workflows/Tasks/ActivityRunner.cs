@@ -1,19 +1,24 @@
 using System.Diagnostics;
+using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;
-using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
+using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
-/// Runs one attempt of the application's activity in its caller's trace, and keeps its exception for the log. The SDK tells a factory no
-/// version, so the activity and its input are made only when the attempt runs.
+/// Runs one attempt of the application's activity with its caller's trace, headers and defaults, and keeps its exception for the
+/// log. The SDK tells a factory no version, so the activity and its input are made only when the attempt runs.
 /// </summary>
 /// <param name="versions">The activity's factories. One that has no version, and no others beside it, serves every version.</param>
 /// <param name="scope">The attempt's services.</param>
 /// <param name="values">The worker's converter.</param>
+/// <param name="work">The worker's items.</param>
 internal sealed class ActivityRunner(
-    Dictionary<string, Func<IServiceProvider, ITaskActivity>> versions, IServiceProvider scope, Func<DataConverter> values) : ITaskActivity
+    Dictionary<string, Func<IServiceProvider, ITaskActivity>> versions, IServiceProvider scope, Func<DataConverter> values, HeldWork work)
+    : ITaskActivity
 {
     public Type InputType => typeof(RawValue);
 
@@ -21,19 +26,29 @@ internal sealed class ActivityRunner(
 
     public async Task<object?> RunAsync(TaskActivityContext context, object? input)
     {
-        var running = RunningActivity.Find(context);
-        using var trace = ContinueTrace(running?.Trace ?? default, context.Name);
+        var attempt = work.Redeem<RunningActivity>(input);
+        var request = attempt.Request;
+        HeldItem.Current = attempt;
+        EventHeaders.Cause = HeaderTags.Read(request.Tags);
+        if (!attempt.HasNewDefaults)
+        {
+            AppendGuard.BeginEarlierWork();
+        }
+
+        using var trace = ContinueTrace(request.ParentTraceContext, context.Name);
         try
         {
             var create = versions.GetValueOrDefault(versions.Count == 1 && versions.ContainsKey("") ? "" : context.Version)
                 ?? throw new InvalidOperationException($"this worker lacks version '{context.Version}' of activity '{context.Name}'");
             var activity = create(scope);
-            var value = values().Deserialize(((RawValue?)input)?.Text, activity.InputType);
-            return await activity.RunAsync(context, value).ConfigureAwait(false);
+
+            // The SDKs wrap an activity's input in an array.
+            var value = values().Deserialize(request.Input is ['[', .. var inner, ']'] ? inner : request.Input, activity.InputType);
+            return await activity.RunAsync(attempt.ContextAround(context), value).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            running?.Thrown = failure;
+            attempt.Thrown = failure;
             throw;
         }
     }
@@ -42,9 +57,10 @@ internal sealed class ActivityRunner(
     /// The SDK makes no span if the trace is not sampled, or if nothing listens to the SDK. Each call of the activity would then begin a
     /// trace of its own, with a new decision.
     /// </summary>
-    private static Activity? ContinueTrace(ActivityContext parent, string name)
+    private static Activity? ContinueTrace(P.TraceContext? caller, string name)
     {
-        if (parent == default || Activity.Current?.TraceId == parent.TraceId)
+        if (!ActivityContext.TryParse(caller?.TraceParent, caller?.TraceState, isRemote: true, out var parent)
+            || Activity.Current?.TraceId == parent.TraceId)
         {
             return null;
         }

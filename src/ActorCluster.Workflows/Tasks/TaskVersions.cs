@@ -17,17 +17,17 @@ internal sealed class TaskVersions(DurableTaskRegistry registry, IServiceProvide
 {
     private readonly DurableTaskWorkerWorkItemFilters _filters = FiltersOf(registry, host);
 
-    public IEnumerable<RegisteredTask<ITaskOrchestrator>> Orchestrators() => _filters.Orchestrations.SelectMany(filter => Pair(
+    public List<RegisteredTask<ITaskOrchestrator>> Orchestrators => field ??= _filters.Orchestrations.SelectMany(filter => Pair(
         filter.Name,
         filter.Versions,
         all => all.GetOrchestrators(),
-        (probe, version) => probe.AddOrchestrator(filter.Name, version, () => throw new NotSupportedException())));
+        (probe, version) => probe.AddOrchestrator(filter.Name, version, () => throw new NotSupportedException()))).ToList();
 
-    public IEnumerable<RegisteredTask<ITaskActivity>> Activities() => _filters.Activities.SelectMany(filter => Pair(
+    public List<RegisteredTask<ITaskActivity>> Activities => field ??= _filters.Activities.SelectMany(filter => Pair(
         filter.Name,
         filter.Versions,
         all => all.GetActivities(),
-        (probe, version) => probe.AddActivity(filter.Name, version, () => throw new NotSupportedException())));
+        (probe, version) => probe.AddActivity(filter.Name, version, () => throw new NotSupportedException()))).ToList();
 
     /// <summary>The host's own filters may be the application's, or name the worker's version in place of the tasks'.</summary>
     private static DurableTaskWorkerWorkItemFilters FiltersOf(DurableTaskRegistry registry, IServiceProvider host)

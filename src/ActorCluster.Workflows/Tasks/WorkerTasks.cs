@@ -1,4 +1,5 @@
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
@@ -17,7 +18,9 @@ internal sealed class WorkerTasks(IServiceProvider host)
     /// <summary><c>AddWorkflows</c> uses the SDK's default worker.</summary>
     private static readonly string Worker = Options.DefaultName;
 
-    private DurableTaskRegistry Wrapped => LazyInitializer.EnsureInitialized(ref field, Wrap);
+    private DurableTaskRegistry Own => host.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(Worker);
+
+    private TaskVersions Versions => LazyInitializer.EnsureInitialized(ref field, () => new(Own, host, Worker));
 
     /// <summary>Makes the hosted service that the SDK has registered build its worker with <see cref="ProvideTo"/>.</summary>
     public static void AddTo(IServiceCollection services)
@@ -37,38 +40,37 @@ internal sealed class WorkerTasks(IServiceProvider host)
 
         foreach (var hosted in ofSdk)
         {
-            services[services.IndexOf(hosted)] = ServiceDescriptor.Singleton(
-                typeof(IHostedService), host => hosted.ImplementationFactory!(host.GetRequiredService<WorkerTasks>().ProvideTo(host)));
+            services[services.IndexOf(hosted)] = ServiceDescriptor.Singleton(typeof(IHostedService), host =>
+                hosted.ImplementationFactory!(host.GetRequiredService<WorkerTasks>().ProvideTo(host, host.GetRequiredService<HeldWork>())));
         }
 
         services.AddSingleton<WorkerTasks>();
     }
 
     /// <summary>The services from which the SDK must build a worker.</summary>
-    public IServiceProvider ProvideTo(IServiceProvider services) => new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrapped);
+    public IServiceProvider ProvideTo(IServiceProvider services, HeldWork work) =>
+        new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(work));
 
-    private DurableTaskRegistry Wrap()
+    private DurableTaskRegistry Wrap(HeldWork work)
     {
-        var own = host.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(Worker);
-        var versions = new TaskVersions(own, host, Worker);
         var faults = host.GetService<FaultInjector>() is { } injector
             ? new FaultyActivities(injector, host.GetRequiredService<ClusterChannel>().Values)
             : null;
-        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(host, Worker);
+        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(host, Worker, work);
         var wrapped = new DurableTaskRegistry();
-        foreach (var (name, version, create) in versions.Orchestrators())
+        foreach (var (name, version, create) in Versions.Orchestrators)
         {
             wrapped.AddOrchestrator(name, new TaskVersion(version), () => runs.Around(create(host)));
         }
 
-        foreach (var activity in versions.Activities().GroupBy(each => each.Name))
+        foreach (var activity in Versions.Activities.GroupBy(each => each.Name))
         {
             var byVersion = activity.ToDictionary(
                 each => each.Version, each => faults?.Wrap(each.Create) ?? each.Create, StringComparer.OrdinalIgnoreCase);
-            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, () => runs.Values));
+            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, () => runs.Values, work));
         }
 
-        foreach (var (name, create) in own.GetEntities())
+        foreach (var (name, create) in Own.GetEntities())
         {
             wrapped.AddEntity(name, create);
         }

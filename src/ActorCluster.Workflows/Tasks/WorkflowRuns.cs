@@ -1,8 +1,10 @@
 using ActorCluster.Client;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Legacy.Canceling;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Steps;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,13 +13,13 @@ using Microsoft.Extensions.Options;
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
-/// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to two contexts of ours:
+/// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to three contexts of ours:
 /// <code>
-/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → the SDK's context
+/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → StepContext → the SDK's context
 /// </code>
 /// </summary>
 internal sealed class WorkflowRuns(
-    string worker, RunningTurns turns, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
+    string worker, HeldWork work, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
     IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
 {
     /// <summary>The converter that the SDK uses.</summary>
@@ -25,15 +27,18 @@ internal sealed class WorkflowRuns(
 
     public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
 
-    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input)
+    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? ticket)
     {
-        if (turns.Find(sdk) is not { } turn)
+        var turn = work.Redeem<RunningTurn>(ticket);
+        HeldItem.Current = turn;
+        var input = Values.Deserialize(turn.Start!.Input, code.InputType);
+        TaskOrchestrationContext context = new StepContext(sdk, turn.Steps, input);
+        var run = turn.IsCanceled ? CanceledRunOf(turn, context) : null;
+        if (run is not null)
         {
-            return await code.RunAsync(sdk, input);
+            context = new CancelableContext(context, run);
         }
 
-        var run = turn.IsCanceled ? CanceledRunOf(turn, sdk) : null;
-        var context = run is null ? sdk : new CancelableContext(sdk, run);
         if (turn.HasNewDefaults)
         {
             turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn), new(SpaceOfHost));
@@ -75,7 +80,7 @@ internal sealed class WorkflowRuns(
 
     private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator
     {
-        public Type InputType => code.InputType;
+        public Type InputType => typeof(RawValue);
 
         public Type OutputType => code.OutputType;
 

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using ActorCluster.Client.Hosting.Services;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Tasks;
+using DurableTask.Core;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,11 +12,18 @@ namespace ActorCluster.Workflows.Values;
 
 /// <summary>The converter of a worker that refuses a stored value instead of reading a renamed member as its default.</summary>
 /// <param name="values">Converts the values.</param>
-/// <param name="items">Null if the check applies to all instances.</param>
+/// <param name="host">The defaults of the host; null if the check applies to all instances.</param>
 /// <param name="log">Gets each refusal.</param>
-internal sealed partial class RenameGuard(ClusterDataConverter values, ItemDefaults? items, ILogger<RenameGuard> log) : DataConverter
+internal sealed partial class RenameGuard(ClusterDataConverter values, NewDefaults? host, ILogger<RenameGuard> log) : DataConverter
 {
     private ClusterDataConverter Values => values;
+
+    /// <summary>
+    /// An entity's values have the host's defaults. The SDK converts events outside their turn's flow, but only those of instances with
+    /// earlier defaults: the others have a <see cref="SignalReader"/>.
+    /// </summary>
+    private bool IsChecked => host is null
+        || (HeldItem.Current?.Defaults.ChecksRenames ?? (host.ChecksRenames && !OrchestrationContext.IsOrchestratorThread));
 
     /// <exception cref="InvalidOperationException">The application has its own converter, whose names are unknown.</exception>
     public static void Wrap(DurableTaskWorkerOptions options, ILoggerFactory logs)
@@ -22,7 +31,7 @@ internal sealed partial class RenameGuard(ClusterDataConverter values, ItemDefau
         var own = options.DataConverter;
         var values = (own as RenameGuard)?.Values ?? own as ClusterDataConverter
             ?? throw new InvalidOperationException($"UseRenameCheck cannot check what {own.GetType().Name} reads: remove one of them");
-        options.DataConverter = new RenameGuard(values, items: null, logs.CreateLogger<RenameGuard>());
+        options.DataConverter = new RenameGuard(values, host: null, logs.CreateLogger<RenameGuard>());
     }
 
     /// <summary>Checks the instances that have begun with the new defaults, also in a host that no longer has those.</summary>
@@ -31,7 +40,7 @@ internal sealed partial class RenameGuard(ClusterDataConverter values, ItemDefau
         var log = host.GetRequiredService<ILogger<RenameGuard>>();
         if (options.DataConverter is ClusterDataConverter values)
         {
-            options.DataConverter = new RenameGuard(values, host.GetRequiredService<ItemDefaults>(), log);
+            options.DataConverter = new RenameGuard(values, NewDefaults.Of(host), log);
         }
         else if (options.DataConverter is not RenameGuard && NewDefaults.Of(host).ChecksRenames)
         {
@@ -43,7 +52,7 @@ internal sealed partial class RenameGuard(ClusterDataConverter values, ItemDefau
 
     public override object? Deserialize(string? data, Type targetType)
     {
-        if (items is { MayCheck: false } || values.FindRename(data, targetType) is not { } problem || items?.IsChecked(data!) == false)
+        if (!IsChecked || values.FindRename(data, targetType) is not { } problem)
         {
             return values.Deserialize(data, targetType);
         }

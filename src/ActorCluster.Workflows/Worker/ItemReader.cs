@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
@@ -6,16 +7,13 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Worker;
 
 /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
-internal sealed class ItemReader(
-    IAsyncStreamReader<P.WorkItem> items, HeldWork work, RunningTurns turns, Func<P.WorkItem, Task> giveBack)
+internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork work, Func<P.WorkItem, Task> giveBack)
     : IAsyncStreamReader<P.WorkItem>
 {
     /// <summary>Null if the application has its own converter.</summary>
     public ClusterDataConverter? Values { get; init; }
 
     public required WorkerConnection Connection { get; init; }
-
-    public required ItemDefaults Defaults { get; init; }
 
     public P.WorkItem Current => items.Current;
 
@@ -57,12 +55,6 @@ internal sealed class ItemReader(
             if (!work.IsStopping)
             {
                 work.Add(Current);
-                Defaults.Note(Current);
-                if (Current.OrchestratorRequest is { } request)
-                {
-                    turns.Add(Current.CompletionToken, request);
-                }
-
                 return true;
             }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
 using Google.Protobuf;
 using Grpc.Core;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Limits;
 using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Values;
@@ -12,14 +13,15 @@ using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
 
-/// <summary>Stands between the SDK's worker and the cluster. It keeps <see cref="HeldWork"/> current, and amends the responses.</summary>
+/// <summary>
+/// Stands between the application's interceptors and the cluster. It declares the worker, holds each item that arrives, and runs a turn's
+/// checks and decisions before it sends the turn. <see cref="TicketInterceptor"/> shows a turn's whole way.
+/// </summary>
 /// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
 /// <param name="newestVersion">The newest version of the tasks that have none of their own; null if the worker serves any.</param>
-/// <param name="turns">What the code of each turn shares with its response.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
-internal sealed class WorkerInterceptor(
-    ClusterChannel channel, HeldWork work, Func<string?> newestVersion, RunningTurns turns, CancellationToken hostStopping)
+internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
     : Interceptor
 {
     /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
@@ -33,8 +35,6 @@ internal sealed class WorkerInterceptor(
     public required DeclaredLimits Limits { get; init; }
 
     public required WorkerConnection Connection { get; init; }
-
-    public required ItemDefaults Defaults { get; init; }
 
     public required ResponseReview Review { get; init; }
 
@@ -76,11 +76,10 @@ internal sealed class WorkerInterceptor(
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, turns, GiveBackAsync)
+        object items = new ItemReader(feed, work, GiveBackAsync)
         {
             Values = channel.Values as ClusterDataConverter,
             Connection = Connection,
-            Defaults = Defaults,
         };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
@@ -95,7 +94,7 @@ internal sealed class WorkerInterceptor(
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        if (TokenOf(request) is not { } token)
+        if (HeldWork.TokenOf(request) is not { } token)
         {
             return request is Empty ? FrequentCalls.CallOf(GreetAsync()) : continuation(request, context);
         }
@@ -129,17 +128,16 @@ internal sealed class WorkerInterceptor(
 
                 var turn = request as P.OrchestratorResponse;
                 var cancellation = context.Options.CancellationToken;
-                if (turns.Remove(token) is { } running && turn is not null)
+                var running = work.Find(token) as RunningTurn;
+                if (running is not null && turn is not null)
                 {
                     Review.Review(running, turn);
-                    StepTraces.AddTo(turn, running);
                 }
 
-                LastCommit.FoldEnd(turn);
                 using var decisions = turn is null || channel.Calls is null ? null : new TurnDecisions(channel.Calls, cancellation);
                 if (decisions is not null)
                 {
-                    await CommitChecks.RunAsync(turn!, Defaults.HasNewDefaults(token), channel.Calls!, cancellation).ConfigureAwait(false);
+                    await CommitChecks.RunAsync(turn!, running!.HasNewDefaults, channel.Calls!, cancellation).ConfigureAwait(false);
 
                     // An early turn must not hold back its activity's result. An ordinary turn follows it.
                     var isDecided = await decisions.TryRunAsync(turn!, mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
@@ -163,22 +161,9 @@ internal sealed class WorkerInterceptor(
             finally
             {
                 _early?.End(token, response: null);
-                work.Remove(token);
-                Defaults.Remove(token);
             }
         }
     }
-
-    private static string? TokenOf(object request) => request switch
-    {
-        P.OrchestratorResponse turn => turn.CompletionToken,
-        P.ActivityResponse activity => activity.CompletionToken,
-        P.EntityBatchResult batch => batch.CompletionToken,
-        P.AbandonOrchestrationTaskRequest turn => turn.CompletionToken,
-        P.AbandonActivityTaskRequest activity => activity.CompletionToken,
-        P.AbandonEntityTaskRequest batch => batch.CompletionToken,
-        _ => null,
-    };
 
     private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
@@ -197,7 +182,7 @@ internal sealed class WorkerInterceptor(
             return new();
         }
 
-        Review.Review(work.Find(result.CompletionToken), result);
+        Review.Review(work.Find(result.CompletionToken) as RunningActivity, result);
 
         // Headers that the application has added are meant for the SDK's own method.
         var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Transport;
 using Microsoft.DurableTask.Worker;
@@ -34,8 +35,9 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
         using var channel = new ClusterChannel(services, space.Cluster) { Values = services.GetRequiredService<ClusterChannel>().Values };
         var options = services.GetRequiredService<IOptionsFactory<GrpcDurableTaskWorkerOptions>>().Create(builder.Name);
         options.CallInvoker = WorkflowServices.InvokerOf(services, builder.Name, channel, _work, _connection);
+        WorkflowServices.PutTicketsFirst(options, services, _work);
         var ofSpace = new ReplacedOptions<GrpcDurableTaskWorkerOptions>(services, builder.Name, options);
-        using var worker = (BackgroundService)builder.Build(services.GetRequiredService<WorkerTasks>().ProvideTo(ofSpace));
+        using var worker = (BackgroundService)builder.Build(services.GetRequiredService<WorkerTasks>().ProvideTo(ofSpace, _work));
         using var reporter = ActivatorUtilities.CreateInstance<WorkReporter>(services, channel, _work);
         using var aborting = abort.Register(reporter.Dispose);
         try

@@ -1,0 +1,53 @@
+using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Tasks;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Entities;
+
+namespace ActorCluster.Workflows.Steps;
+
+/// <summary>The lowest of our contexts. It makes each call a numbered <see cref="Step"/>, and changes no replay.</summary>
+/// <param name="sdk">The SDK's context, whose input is the turn's ticket.</param>
+/// <param name="steps">Gets the steps.</param>
+/// <param name="ownInput">The instance's input.</param>
+internal sealed class StepContext(TaskOrchestrationContext sdk, TurnSteps steps, object? ownInput) : ForwardingContext(sdk)
+{
+    public override TaskOrchestrationEntityFeature Entities => Inner.Entities;
+
+    public override T GetInput<T>() => (T)ownInput!;
+
+    public override Task<T> CallActivityAsync<T>(TaskName name, object? input = null, TaskOptions? options = null)
+    {
+        if (input is TaskOptions && options is null)
+        {
+            return Inner.CallActivityAsync<T>(name, input, options); // The SDK refuses this mistake, which a step would hide.
+        }
+
+        var step = new Step(input, ScopePart.Current);
+        return Inner.CallActivityAsync<T>(name, step, OptionsOf(step, options));
+    }
+
+    /// <summary>Only a compensation's child gets its scope, so that a cancel spares it.</summary>
+    public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null)
+    {
+        var step = new Step(input, ScopePart.Current is { IsCompensation: true } part ? part : null);
+        return Inner.CallSubOrchestratorAsync<T>(orchestratorName, step, OptionsOf(step, options));
+    }
+
+    public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => Inner.CreateTimer(fireAt, cancellationToken);
+
+    public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default) =>
+        Inner.WaitForExternalEvent<T>(eventName, cancellationToken);
+
+    public override void SendEvent(string instanceId, string eventName, object payload) => Inner.SendEvent(instanceId, eventName, payload);
+
+    /// <summary>The SDK would give a retry handler its own context, whose calls would have no number.</summary>
+    private TaskOptions OptionsOf(Step step, TaskOptions? options)
+    {
+        if (options?.Retry?.Handler is { } handler)
+        {
+            options = options with { Retry = new(retry => handler(retry with { OrchestrationContext = this })) };
+        }
+
+        return steps.Add(step, options);
+    }
+}

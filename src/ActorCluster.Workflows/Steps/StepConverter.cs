@@ -1,0 +1,53 @@
+using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Commits;
+using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Values;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows.Steps;
+
+/// <summary>
+/// The converter that the SDK calls. It unwraps each <see cref="Step"/> and <see cref="RawValue"/>, so the application's converter sees
+/// neither. It is also our only code that runs for each attempt, event and entity call, so a cancel stops those here. The SDK has taken
+/// the action's number by then, and histories count on that.
+/// </summary>
+internal sealed class StepConverter(DataConverter values) : DataConverter
+{
+    public override string? Serialize(object? value)
+    {
+        OpenWait.StopInterruptedRetry();
+        var own = Unwrap(value);
+
+        // The cluster refuses the activities of a canceled scope by their tag.
+        if (own?.GetType() != typeof(object[]))
+        {
+            ScopePart.Current?.ThrowIfCanceled();
+        }
+
+        var text = values.Serialize(own);
+        CommitChecks.Note(own, text);
+        TurnDecisions.Note(own, text, values);
+        return text;
+    }
+
+    public override object? Deserialize(string? data, Type targetType) =>
+        targetType == typeof(RawValue) ? new RawValue(data) : values.Deserialize(data, targetType);
+
+    public override T? Deserialize<T>(string? data)
+        where T : default => values.Deserialize<T>(data);
+
+    private static object? Unwrap(object? value)
+    {
+        switch (value)
+        {
+            case Step child:
+                child.BeginAttempt();
+                return child.Input;
+            case object[] and [Step activity]: // The SDK wraps an activity's input in such an array.
+                activity.BeginAttempt();
+                return new[] { activity.Input };
+            default:
+                return value;
+        }
+    }
+}
