@@ -181,7 +181,8 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public async Task<TResult> CommitAsync<TResult>(Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(decide);
-        return await new CommitSender(Calls.Pinned()).RunAsync(decide, cancellationToken).ConfigureAwait(false);
+        using var runner = new RequestRunner<TResult>(Calls.Pinned(), decide, cancellationToken);
+        return await runner.RunAsync().ConfigureAwait(false);
     }
 
     /// <inheritdoc />

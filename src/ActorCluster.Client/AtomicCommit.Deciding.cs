@@ -1,7 +1,9 @@
+using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using static ActorCluster.Client.Topics.EventWire;
 using P = ActorCluster.Client.Wire.Commits;
 
@@ -30,7 +32,10 @@ public sealed partial class AtomicCommit
     /// </summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
-    /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
+    /// <param name="decide">
+    /// Gets null for a stream without events. If it throws, so does this call, and no event is added. With the defaults of 0.11, nothing of
+    /// the commit is stored then, even if you catch the exception. <c>TryUpdateAsync</c> lets the commit go on after a refusal.
+    /// </param>
     /// <returns>The state with the new events. They are stored only when the commit is applied.</returns>
     /// <exception cref="InvalidOperationException">The commit was made with <c>new</c>, so nothing could decide again.</exception>
     public Task<T?> UpdateAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
@@ -54,6 +59,32 @@ public sealed partial class AtomicCommit
         return RunAsync(id, requestId, decide);
     }
 
+    /// <summary>As <c>UpdateAsync</c>, but returns a refusal that <c>AddRefusal</c> has declared. The commit goes on.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="decide">Gets null for a stream without events. If it throws anything else, so does this call.</param>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task<DecisionResult<T>> TryUpdateAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return TryRunAsync(id, requestId: null, decide);
+    }
+
+    /// <summary>As <c>TryUpdateAsync</c>, once for each <paramref name="requestId"/>. A refused request is not remembered.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="requestId">A stream remembers the last 1,000 requests that appended events.</param>
+    /// <param name="decide">Gets null for a stream without events. If it throws anything else, so does this call.</param>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task<DecisionResult<T>> TryUpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        ArgumentException.ThrowIfNullOrEmpty(requestId);
+        ArgumentNullException.ThrowIfNull(decide);
+        return TryRunAsync(id, requestId, decide);
+    }
+
     /// <summary>
     /// Returns an aggregate's state, with the events that this commit has for it. The commit is applied only if no other writer changes the
     /// stream first. Otherwise the handler or the function that has this commit runs again.
@@ -66,7 +97,7 @@ public sealed partial class AtomicCommit
         where T : class => RunAsync<T>(id, requestId: null, decide: null);
 
     /// <summary>Runs the application's code, which fills the commit. A later addition would be lost, so it throws.</summary>
-    /// <exception cref="InvalidOperationException">The code has not awaited one of its decisions.</exception>
+    /// <exception cref="InvalidOperationException">The code has not awaited one of its decisions, or has ignored its exception.</exception>
     internal async Task FillAsync(Func<AtomicCommit, Task> fill)
     {
         try
@@ -75,6 +106,11 @@ public sealed partial class AtomicCommit
             if (Loads is { IsRunning: true })
             {
                 throw new InvalidOperationException("the commit's UpdateAsync or LoadAsync still runs: await it before you return");
+            }
+
+            if (Loads is { Refusals.AreRequired: true, Thrown: { } ignored })
+            {
+                ExceptionDispatchInfo.Throw(Loads.Failure ?? new DoomedCommitException(ignored));
             }
         }
         finally
@@ -90,7 +126,52 @@ public sealed partial class AtomicCommit
         await FillAsync(fill).ConfigureAwait(false);
     }
 
+    /// <summary>Waits for the code that fills the commit. Its exception counts only if its loads held together.</summary>
+    internal async Task<DecisionAttempt> OutcomeOfAsync(Task filling)
+    {
+        try
+        {
+            await filling.ConfigureAwait(false);
+            return DecisionAttempt.Done;
+        }
+        catch (Exception thrown) when (thrown == Loads?.Failure)
+        {
+            return Loads.Refusals.AreRequired && thrown is ActorClusterException failed
+                ? DecisionAttempt.Of(failed)
+                : DecisionAttempt.Thrown(thrown);
+        }
+        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        {
+            var outcome = DecisionAttempt.Thrown(thrown);
+            return Loads is null ? outcome : await Loads.ConfirmAsync(outcome).ConfigureAwait(false);
+        }
+    }
+
     private Task<T?> RunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>>? decide)
+        where T : class
+    {
+        var (loads, topic, key) = StreamOf<T>(id);
+        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, key, requestId, decide));
+    }
+
+    private Task<DecisionResult<T>> TryRunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        var (loads, topic, key) = StreamOf<T>(id);
+        return loads.RunInOrderAsync<DecisionResult<T>>(async () =>
+        {
+            try
+            {
+                return new(await DecideAsync(loads, topic, key, requestId, decide).ConfigureAwait(false), Refusal: null);
+            }
+            catch (Exception refusal) when (loads.Failure is null && loads.Refusals.Find(refusal) is not null)
+            {
+                return new(await DecideAsync<T>(loads, topic, key, requestId: null, decide: null).ConfigureAwait(false), refusal);
+            }
+        });
+    }
+
+    private (CommitLoads Loads, string Topic, string Key) StreamOf<T>(object id)
         where T : class
     {
         var loads = Loads ?? throw new InvalidOperationException(
@@ -100,7 +181,7 @@ public sealed partial class AtomicCommit
         var key = id as string ?? StreamKey.Of(id);
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
         RequireOwnScope();
-        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, key, requestId, decide));
+        return (loads, topic, key);
     }
 
     private async Task<T?> DecideAsync<T>(

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -64,16 +65,19 @@ public sealed partial class AtomicCommit
         }
     }
 
-    /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
-    internal Bytes? DescribeConditions(ValueSerializer values)
+    /// <summary>Waits for the call that sends the commit.</summary>
+    internal async Task<DecisionAttempt> OutcomeOfSendingAsync(Task sending, ValueSerializer values)
     {
-        var whole = ToRequest(values);
-        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } }
-            .ToByteArray();
-        var expected = _batches
-            .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
-            .Where(number => number >= 0).ToList();
-        return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
+        try
+        {
+            await sending.ConfigureAwait(false);
+            return DecisionAttempt.Done;
+        }
+        catch (ActorClusterException failure)
+        {
+            var isUnnamed = failure is { Code: ErrorCodes.Conflict, Condition: null };
+            return DecisionAttempt.Of(failure) with { Condition = isUnnamed ? AllConditions(values) : failure.Condition };
+        }
     }
 
     internal P.CommitRequest ToRequest(ValueSerializer values, AddedHeaders? headers = null)
@@ -82,5 +86,23 @@ public sealed partial class AtomicCommit
         _items.ForEach(add => add(request, values));
         headers?.AddTo(request);
         return request;
+    }
+
+    /// <summary>A conflict that names no condition, such as a workflow's taken ID, can hide a lost race.</summary>
+    /// <returns>Null if the commit expects nothing of keys, streams and topics.</returns>
+    private FailedCondition? AllConditions(ValueSerializer values)
+    {
+        var whole = ToRequest(values);
+        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } };
+        foreach (var batch in whole.Publish.Where(batch => batch.HasExpectedLastOffset || batch.ExpectedVersions.Any(Expects)))
+        {
+            batch.Events.Clear();
+            batch.Traceparent = batch.Tracestate = "";
+            conditions.Publish.Add(batch);
+        }
+
+        return conditions.CalculateSize() == 0 ? null : FailedCondition.Unnamed(conditions.ToByteString().ToBase64());
+
+        static bool Expects(Wire.Topics.ExpectedVersion stream) => stream.Version >= 0;
     }
 }

@@ -29,6 +29,9 @@ public sealed record Rejection(RejectionReason Reason, string Message)
 {
     /// <summary>Whether the conflict is with an event that its member no longer holds, and not with a condition.</summary>
     internal bool IsDeliveryEnded { get; init; }
+
+    /// <summary>The condition that is false, as <see cref="FailedConditions"/> names it; null for any other cause.</summary>
+    internal string? Condition { get; init; }
 }
 
 /// <summary>Why the state machine rejects an operation or a query.</summary>

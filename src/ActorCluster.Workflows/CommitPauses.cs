@@ -1,4 +1,4 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
@@ -7,13 +7,11 @@ namespace ActorCluster.Workflows;
 /// <summary>What a step does between two attempts at its commit. This is orchestrator code.</summary>
 internal static class CommitPauses
 {
-    /// <summary>About eight hours of <see cref="Pauses"/>.</summary>
-    private const int MaxAttempts = 100;
-
+    /// <summary>A hundred of them take about eight hours.</summary>
     private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
 
     /// <summary>Whether a refusal ends when an operator has fixed its cause.</summary>
-    public static bool NeedsTime(string code) => code is ErrorCodes.NoSpace or ErrorCodes.Unavailable or ErrorCodes.PermissionDenied;
+    public static bool NeedsTime(string code) => DecisionRules.IsOutage(code);
 
     /// <summary>Waits for the next attempt. After each hundredth, the step is parked until an operator retries or skips it.</summary>
     /// <param name="context">The orchestrator's context.</param>
@@ -23,7 +21,7 @@ internal static class CommitPauses
     /// <returns>False if an operator has skipped the step.</returns>
     public static async Task<bool> WaitAsync(TaskOrchestrationContext context, int attempt, string cause, bool needsTime)
     {
-        if (attempt % MaxAttempts == 0)
+        if (attempt % DecisionRules.MaxAttempts == 0)
         {
             return await OrchestratorState.AskToRetryAsync(context, $"its commit was refused {attempt} times: {cause}");
         }

@@ -1,6 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -21,7 +20,10 @@ public static class DecisionExtensions
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
     /// <param name="decide">Gets null for a stream without events.</param>
-    /// <exception cref="DecisionRefusedException">The decision or an <c>Apply</c> has thrown, and nothing was changed.</exception>
+    /// <exception cref="DecisionRefusedException">
+    /// The decision or an <c>Apply</c> has thrown, and nothing was changed. With the defaults of 0.11, that needs a declared refusal; after
+    /// any other exception, the instance waits for a fix.
+    /// </exception>
     /// <exception cref="ActorClusterException">The cluster has refused the commit, and nothing was changed.</exception>
     public static Task UpdateAsync<T>(this TaskOrchestrationContext context, object id, Func<T?, IEnumerable<object>> decide)
         where T : class => context.UpdateAsync<T, object?>(id, decide, static _ => null);
@@ -74,38 +76,6 @@ public static class DecisionExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(decide);
-        var activity = $"{WorkflowExtensions.CommitActivity}:{name}";
-        string? lastConflict = null;
-        for (var attempt = 1; ; attempt++)
-        {
-            TaskFailureDetails failure;
-            try
-            {
-                var input = new DecisionInput(RunAsync, HasLost: lastConflict is not null);
-                return await context.CallActivityAsync<TResult>(activity, input, TurnDecisions.Options);
-            }
-            catch (TaskFailedException failed)
-            {
-                failure = failed.FailureDetails;
-            }
-
-            var (code, message) = (failure.ErrorType, failure.ErrorMessage);
-            if (code == ErrorCodes.Refused)
-            {
-                throw DecisionRefusedException.Parse(message);
-            }
-
-            // The message names the expected version. If it comes twice, the function has a condition that stays false.
-            var hasLostRace = code == ErrorCodes.Conflict && message != lastConflict;
-            var needsTime = CommitPauses.NeedsTime(code);
-            if (!(hasLostRace || needsTime) || !await CommitPauses.WaitAsync(context, attempt, message, needsTime))
-            {
-                throw new ActorClusterException(code, message);
-            }
-
-            lastConflict = hasLostRace ? message : null;
-        }
-
-        async Task<object?> RunAsync(AtomicCommit commit) => await decide(commit).ConfigureAwait(false);
+        return await new DecisionStep<TResult>(context, $"{WorkflowExtensions.CommitActivity}:{name}", decide).RunAsync();
     }
 }

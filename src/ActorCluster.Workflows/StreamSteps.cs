@@ -23,6 +23,10 @@ internal sealed class StreamSteps
         return running;
     }
 
+    /// <summary>Runs the attempts after lost races one at a time. Cleanup has its own order, which no cancel ends.</summary>
+    public Task<TResult> RetryInOrderAsync<TResult>(Func<Task<TResult>> attempt) =>
+        RunInOrderAsync(topic: "", key: ScopePart.Current is { IsUndoing: true } ? "cleanup" : "steps", attempt);
+
     private static async Task<TResult> RunAfterAsync<TResult>(Task previous, Func<Task<TResult>> step)
     {
         // A refusal is for that step's caller. Any other end, such as a cancellation, ends this step too.

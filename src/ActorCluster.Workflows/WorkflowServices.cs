@@ -4,6 +4,7 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
@@ -165,7 +166,8 @@ public static class WorkflowServices
 
     /// <summary>
     /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
-    /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception.
+    /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception. It also counts as a
+    /// refusal, as with <c>AddRefusal</c>.
     /// </summary>
     /// <typeparam name="TException">The exception's class, or a base class.</typeparam>
     /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
@@ -174,6 +176,7 @@ public static class WorkflowServices
     {
         ArgumentNullException.ThrowIfNull(worker);
         worker.Services.Configure<OrdinaryOutcomes>(outcomes => outcomes.Types.Add(typeof(TException)));
+        worker.Services.AddSingleton(new DeclaredRefusal(typeof(TException), Status: null));
         return worker;
     }
 

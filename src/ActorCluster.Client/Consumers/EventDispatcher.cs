@@ -11,7 +11,8 @@ internal sealed class EventDispatcher(
 {
     private static readonly ActivitySource Source = new("ActorCluster");
 
-    private readonly HandlerRuns _runs = new(log, SkippingTime.ForPollingIn(time));
+    private readonly TimeProvider _pollingTime = SkippingTime.ForPollingIn(time);
+    private volatile WorkProblem? _obstacle;
     private int _canceled;
 
     /// <summary>The consumer's name in its group.</summary>
@@ -20,8 +21,8 @@ internal sealed class EventDispatcher(
     /// <summary>How many handlers were canceled and have not returned. Each keeps its slot, and blocks its key.</summary>
     public int CanceledHandlers => Volatile.Read(ref _canceled);
 
-    /// <inheritdoc cref="HandlerRuns.Obstacle"/>
-    public WorkProblem? Obstacle => _runs.Obstacle;
+    /// <summary>Why the cluster could not take the latest commit; null if it could.</summary>
+    public WorkProblem? Obstacle => _obstacle;
 
     public ConsumerProgress Progress { get; } = new(time, definition.Options.StallTimeout);
 
@@ -63,7 +64,8 @@ internal sealed class EventDispatcher(
         {
             if (definition.Methods.Choose(received, log.OtherType) is { } method)
             {
-                await _runs.RunAsync(received, commit => RunAsync(method, commit), next, cancellation).ConfigureAwait(false);
+                using var runner = new HandlerRunner(received, commit => RunAsync(method, commit), next, log, _pollingTime, cancellation);
+                await runner.RunAsync(obstacle => _obstacle = obstacle).ConfigureAwait(false);
             }
         }
         catch (Exception cause)

@@ -6,6 +6,7 @@ using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -88,6 +89,9 @@ public static class ActorClusterClientServices
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
                 HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
                 state.Get<HandlerLoads.Rules>().RefusesOwnErasure = NewDefaults.Of(provider).RefusesOwnErasure;
+                state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
+                state.Get<Refusals>().AreRequired = NewDefaults.Of(provider).DeclaresRefusals;
+                state.Get<DecisionFaults>().AreOn = NewDefaults.Of(provider).RepeatsDecisionsInFaultMode;
                 if (NewDefaults.Of(provider).RefusesUncheckedAppends)
                 {
                     state.Get<AppendGuard>().TurnOn(provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class)));

@@ -3,6 +3,7 @@ using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -56,6 +57,27 @@ public static class ActorClusterEventServices
 
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());
         return services;
+    }
+
+    /// <summary>
+    /// Declares an exception by which decisions say no, such as one for missing funds. <c>TryUpdateAsync</c> returns it as a value. With
+    /// the defaults of 0.11, a workflow gets only such exceptions as refusals, and waits for the fix of any other.
+    /// </summary>
+    /// <typeparam name="TException">The exception's class, or a base class. Use one of your own, which no bug throws.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="status">The HTTP status that <c>UseActorClusterErrors</c> gives it with those defaults, from 400 to 499.</param>
+    /// <exception cref="ArgumentException">The class is <see cref="Exception"/> or <see cref="SystemException"/>.</exception>
+    public static IServiceCollection AddRefusal<TException>(this IServiceCollection services, int status = DeclaredRefusal.UsualStatus)
+        where TException : Exception
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(status, 400);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(status, 499);
+        if (typeof(TException).IsAssignableFrom(typeof(NullReferenceException)))
+        {
+            throw new ArgumentException($"{typeof(TException).Name} would turn bugs into refusals: declare a class of your own");
+        }
+
+        return services.AddSingleton(new DeclaredRefusal(typeof(TException), status));
     }
 
     /// <summary>Sets how much memory the host's recently used aggregates may take, by an estimate. The default is 32 MiB.</summary>

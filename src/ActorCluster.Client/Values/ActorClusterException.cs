@@ -7,6 +7,12 @@ public class ActorClusterException(string code, string message) : Exception(mess
 {
     /// <summary>A stable word that says what kind of failure it is, one of <see cref="ErrorCodes"/>. Later releases may have more.</summary>
     public string Code { get; } = code;
+
+    /// <summary>The condition of a conflict; null if the node has named none.</summary>
+    internal Values.FailedCondition? Condition { get; init; }
+
+    /// <summary>Whether an earlier attempt at the same call may have been applied.</summary>
+    internal bool FollowsLostResponse { get; init; }
 }
 
 /// <summary>

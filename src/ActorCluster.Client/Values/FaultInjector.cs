@@ -9,11 +9,15 @@ internal readonly record struct RepeatableWork(string Name, int Attempt)
     public Func<bool>? IsRecorded { get; init; }
 }
 
-/// <summary>The two places at which a test's fault mode acts: around application code, and around that code's writes.</summary>
+/// <summary>The places at which a test's fault mode acts: around application code, its decisions and its writes.</summary>
 internal abstract class FaultInjector
 {
     /// <summary>Whether the calling flow belongs to a run of <see cref="RunAsync"/>.</summary>
     public abstract bool IsInRun { get; }
+
+    /// <summary>Whether a decision runs again although it has lost no race.</summary>
+    /// <param name="name">Names the decision, without an ID.</param>
+    public abstract bool RepeatsDecision(string name);
 
     /// <summary>Runs application code. May drop the outcome and run the code again, as after a crash that lost it.</summary>
     /// <param name="work">What the code is.</param>

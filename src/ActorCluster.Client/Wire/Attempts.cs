@@ -200,7 +200,11 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
                 failure.MayBeDone ? message : $"an earlier attempt may have been applied; the last one failed: {message}");
         }
 
-        return new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
+        return new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message)
+        {
+            Condition = FailedCondition.Parse(failure.GrpcStatus?.Condition),
+            FollowsLostResponse = MayBeDone,
+        };
     }
 
     private sealed record FailedEndpoints(Dictionary<int, string> Unreachable, HashSet<int> Round, HashSet<int> TimedOut);

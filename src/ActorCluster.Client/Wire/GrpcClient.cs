@@ -164,6 +164,7 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
                 ErrorCode = named ?? ErrorTexts.CodeOf(code, message),
                 IsCodeFromText = named is null,
                 Detail = header(GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
+                Condition = header(Values.FailedCondition.Header),
             };
         }
     }

@@ -47,6 +47,9 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
     /// <summary>What stands behind a message that is a word of etcd's; null for nothing more.</summary>
     public string? Detail { get; init; }
 
+    /// <summary>The text of a <see cref="Values.FailedCondition"/>; null or empty unless a condition is false.</summary>
+    public string? Condition { get; init; }
+
     /// <summary>The status of a response that is not gRPC, as from a proxy; otherwise null.</summary>
     public System.Net.HttpStatusCode? HttpStatus { get; init; }
 

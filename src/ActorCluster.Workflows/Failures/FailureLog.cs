@@ -40,6 +40,15 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
+    public void DecisionFailed(string instanceId, string step, Exception bug)
+    {
+        // Steps can have names without end.
+        if (CountIfDue("decision", $"{bug.GetType()}") is not null)
+        {
+            LogDecisionFailed(_log, bug, instanceId, step, bug.Message);
+        }
+    }
+
     public void TimerLeft(RunningTurn turn)
     {
         if (CountIfDue("timer", NameOf(turn)) is not null)
@@ -85,6 +94,11 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         "The code of workflow instance {InstanceId} of {Workflow} has ended, but the instance keeps running until its timer fires. "
         + "Cancel the token of a timer that has lost its race")]
     private static partial void LogTimerLeft(ILogger logger, string instanceId, string workflow);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Workflow instance {InstanceId} waits for other code, because its step '{Step}' has thrown no declared refusal: {Cause}")]
+    private static partial void LogDecisionFailed(ILogger logger, Exception exception, string instanceId, string step, string cause);
 
     private sealed class Repeats
     {

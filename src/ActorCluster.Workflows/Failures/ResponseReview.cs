@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Worker;
 using Microsoft.Extensions.Options;
@@ -7,9 +8,11 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Failures;
 
 /// <summary>Looks at each response before the cluster gets it. It logs failures, and tells the cluster how serious they are.</summary>
-internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes)
+internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes, IEnumerable<DeclaredRefusal> refusals)
 {
     private const string StalledError = "actorcluster.stalled";
+
+    public IReadOnlyList<DeclaredRefusal> Refusals { get; } = [.. refusals];
 
     public void Review(RunningActivity? activity, P.ActivityResponse response)
     {
@@ -38,6 +41,15 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         }
 
         ReviewEnd(turn, end);
+    }
+
+    /// <summary>A step's decision has thrown an exception that is no declared refusal.</summary>
+    public void StallAtBug(P.OrchestratorResponse response, string step, Exception bug)
+    {
+        var cause = $"its step '{step}' has thrown {bug.GetType()}: {bug.Message.TrimEnd('.')}. "
+            + "Deploy a fix, or declare the exception with AddRefusal if it is a refusal";
+        log.DecisionFailed(response.InstanceId, step, bug);
+        ReplaceWithStall(response, cause);
     }
 
     /// <summary>The cluster drops this turn, and offers it to each worker that connects.</summary>

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Wire;
+using ActorCluster.Hosting;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
@@ -48,6 +50,12 @@ internal sealed class RunningTurns
     /// <summary>Whether the instance began with the defaults of 0.10. False outside a worker of <c>AddWorkflows</c>.</summary>
     public static bool HasNewDefaults(TaskOrchestrationContext context) =>
         context.InstanceId is { } id && ByInstanceId.TryGetValue(id, out var turn) && turn.HasNewDefaults;
+
+    /// <summary>The defaults that the instance began with; those of 0.9 outside a worker of <c>AddWorkflows</c>.</summary>
+    public static NewDefaults DefaultsOf(TaskOrchestrationContext context) =>
+        context.InstanceId is { } id && ByInstanceId.TryGetValue(id, out var turn) && turn.HasNewDefaults
+            ? new((ReleaseDefaults)turn.Request.Properties[WorkerProtocol.Defaults].NumberValue)
+            : new(ReleaseDefaults.V0_9);
 
     public void Add(string token, P.OrchestratorRequest request)
     {

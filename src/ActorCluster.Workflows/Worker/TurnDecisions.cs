@@ -3,8 +3,10 @@ using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Failures;
 using Grpc.Core;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
@@ -16,13 +18,15 @@ namespace ActorCluster.Workflows.Worker;
 /// lacks, so a recorded step never gets here again.
 /// <code>
 /// orchestrator   calls the commit's activity with a DecisionInput
-/// this class     loads, decides, and replaces that input with the commit and the result
+/// this class     loads, decides, and replaces that input with the commit and the result, or with a confirmed refusal
 /// the cluster    applies the commit if the streams are unchanged, and records the result or the conflict in the same entry
 /// orchestrator   gets the result; after a conflict, it calls the activity again
 /// </code>
 /// Dispose of it when the cluster has the turn, so that the next commit to the same streams can decide.
 /// </summary>
-internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancellation) : IDisposable
+internal sealed class TurnDecisions(
+    P.OrchestratorResponse response, ResponseReview review, ClusterCalls calls, CancellationToken cancellation)
+    : CommitRunner(calls, calls.Clock, cancellation)
 {
     /// <summary>Marks the action of a decision, so that it cannot be left out silently.</summary>
     private const string Tag = "actorcluster.undecided";
@@ -36,9 +40,16 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
     /// <summary>Compares keys by reference, as <see cref="CommitChecks"/> does.</summary>
     private static readonly ConditionalWeakTable<string, Tuple<DecisionInput, DataConverter>> ByInput = [];
 
-    private IDisposable? _turnAtStreams;
+    private readonly List<P.ScheduleTaskAction> _steps =
+        [.. response.Actions.Select(action => action.ScheduleTask).Where(task => task?.Tags.ContainsKey(Tag) == true)];
+
+    private readonly ClusterCalls _calls = calls;
+    private Outcome[] _outcomes = [];
+    private bool _mayWait;
 
     public static TaskOptions Options => new(null, new Dictionary<string, string> { [Tag] = "" });
+
+    protected override string Name => $"step {_steps.Select(step => step.Name).Min(StringComparer.Ordinal)}";
 
     /// <summary>Remembers the decision, if any, from which the converter has made an activity's input.</summary>
     public static void Note(object? value, string? input, DataConverter values)
@@ -49,43 +60,52 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
         }
     }
 
-    /// <param name="response">Gets the outcomes.</param>
+    /// <summary>Puts the outcomes into the response.</summary>
     /// <param name="mayWait">Whether the turn may wait behind other commits to its streams.</param>
     /// <returns>False if it would have to wait. The response must not be sent then.</returns>
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
     /// <exception cref="InvalidOperationException">A stream cannot be folded, or an input is not the converter's string.</exception>
-    public async Task<bool> TryRunAsync(P.OrchestratorResponse response, bool mayWait)
+    public async Task<bool> TryRunAsync(bool mayWait)
     {
-        var steps = response.Actions.Select(action => action.ScheduleTask).Where(task => task?.Tags.ContainsKey(Tag) == true).ToList();
-        if (steps.Count == 0)
+        if (_steps.Count == 0)
         {
             return true;
         }
 
-        var outcomes = await DecideAllAsync(steps, response.InstanceId).ConfigureAwait(false);
-        var streams = outcomes.SelectMany(outcome => outcome.Streams).ToList();
-        var queues = calls.State.Get<StreamQueues>();
-        if (streams.Count > 0 && (steps.Exists(step => DecisionOf(step).Item1.HasLost) || queues.IsBusy(streams)))
+        _mayWait = mayWait;
+        EarlierLosses = _steps.Select(step => DecisionOf(step).Item1.Losses).MaxBy(losses => losses.Count);
+        await RunAttemptsAsync().ConfigureAwait(false);
+        if (Array.FindIndex(_outcomes, outcome => outcome.Bug is not null) is >= 0 and var broken)
         {
-            if (!mayWait)
-            {
-                return false;
-            }
-
-            _turnAtStreams = await queues.EnterAsync(streams, calls.Clock, cancellation).ConfigureAwait(false);
-            outcomes = await DecideAllAsync(steps, response.InstanceId).ConfigureAwait(false);
+            review.StallAtBug(response, _steps[broken].Name, _outcomes[broken].Bug!);
+            return true;
         }
 
-        foreach (var (step, outcome) in steps.Zip(outcomes))
+        return !_steps[0].Tags.ContainsKey(Tag);
+    }
+
+    /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
+    protected override async Task<DecisionAttempt> DecideAsync()
+    {
+        _outcomes = await Task.WhenAll(_steps.Select(DecideAsync)).ConfigureAwait(false);
+        return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
+    }
+
+    protected override Task<DecisionAttempt> SendAsync()
+    {
+        foreach (var (step, outcome) in _steps.Zip(_outcomes))
         {
             step.Input = outcome.Input;
             step.Tags.Remove(Tag);
         }
 
-        return true;
+        return Task.FromResult(DecisionAttempt.Done);
     }
 
-    public void Dispose() => _turnAtStreams?.Dispose();
+    protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost) =>
+        _mayWait ? base.WaitAfterLossAsync(lost) : Task.FromResult(false);
+
+    protected override Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt) => throw Outage(attempt.Cause!);
 
     private static Tuple<DecisionInput, DataConverter> DecisionOf(P.ScheduleTaskAction step) =>
         ByInput.TryGetValue(step.Input ?? "", out var found)
@@ -95,75 +115,73 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
 
     private static string InputOf(DecidedCommitBody decided) => Encoding.UTF8.GetString(Json.Of(new { decided }).Span);
 
-    private static bool IsOutage(Exception failure) =>
+    private static bool IsOutage(Exception? failure) =>
         failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.TooManyRequests };
 
-    /// <summary>A failed load is no refusal. The workflow would act on it, such as by refunding an order that it could not read.</summary>
-    private static void RequireLoads(AtomicCommit commit, string instanceId)
-    {
-        if (commit.Loads!.Failure is not { } failure)
-        {
-            return;
-        }
+    private RpcException Outage(Exception cause) => new(new(
+        StatusCode.Unavailable, $"a decision of workflow instance '{response.InstanceId}' will run again: {cause.Message}", cause));
 
-        var problem = $"a decision of workflow instance '{instanceId}' cannot load its stream, and will run again: {failure.Message}";
-        if (IsOutage(failure))
-        {
-            throw new RpcException(new(StatusCode.Unavailable, problem, failure));
-        }
-
-        throw new InvalidOperationException(problem, failure);
-    }
-
-    private Task<Outcome[]> DecideAllAsync(List<P.ScheduleTaskAction> steps, string instanceId) =>
-        Task.WhenAll(steps.Select(step => DecideAsync(step, instanceId)));
-
-    private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, string instanceId)
+    private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step)
     {
         var (decision, values) = DecisionOf(step);
         var headers = CommitChecks.HeadersOf(step);
-        var commit = new AtomicCommit { Loads = new(calls, cancellation), HeadersOfParts = () => headers };
+        var loads = NewLoads(new() { Declared = review.Refusals, AreRequired = decision.Defaults.DeclaresRefusals })!;
+        var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
+        Commits.Add(commit);
         object? result = null;
         var filling = commit.FillInFunctionAsync(async filled => result = await decision.Decide(filled).ConfigureAwait(false));
-        await RequireEndAsync(filling, commit.Loads, step.Name, instanceId).ConfigureAwait(false);
-        try
+        await RequireEndAsync(filling, loads, step.Name).ConfigureAwait(false);
+        var attempt = await commit.OutcomeOfAsync(filling).ConfigureAwait(false);
+        RequireLoads(loads.Failure, attempt.Cause);
+        if (attempt.Cause is not { } thrown)
         {
-            await filling.ConfigureAwait(false);
-        }
-        catch (ActorClusterException outage) when (IsOutage(outage))
-        {
-            var message = $"a decision of workflow instance '{instanceId}' will run again: {outage.Message}";
-            throw new RpcException(new(StatusCode.Unavailable, message, outage));
-        }
-        catch (Exception refusal) when (refusal is not OutOfMemoryException)
-        {
-            RequireLoads(commit, instanceId);
-            return new(InputOf(new(Refusal: DecisionRefusedException.TextOf(refusal))), Streams: []);
+            var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
+            return new(problem is null ? Write(commit, result, values) : CommitChecks.InputThatFails(problem));
         }
 
-        RequireLoads(commit, instanceId);
-        var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, calls, cancellation).ConfigureAwait(false);
-        return problem is null ? Write(commit, result, values) : new(CommitChecks.InputThatFails(problem), Streams: []);
+        if (attempt.IsOutdated)
+        {
+            return new(Input: "") { Outdated = attempt };
+        }
+
+        var isBug = loads.Refusals.AreRequired && loads.Refusals.Find(thrown) is null;
+        return new(InputOf(new(Refusal: DecisionRefusedException.TextOf(thrown)))) { Bug = isBug ? thrown : null };
+    }
+
+    /// <summary>A failed load is no refusal. The workflow would act on it, such as by refunding an order that it could not read.</summary>
+    private void RequireLoads(Exception? failure, Exception? thrown)
+    {
+        if (Array.Find([thrown, failure], IsOutage) is { } outage)
+        {
+            throw Outage(outage);
+        }
+
+        if (failure is not null)
+        {
+            throw new InvalidOperationException(
+                $"a decision of workflow instance '{response.InstanceId}' cannot load its stream, and will run again: {failure.Message}",
+                failure);
+        }
     }
 
     /// <summary>A function that awaits its workflow's context never ends, because the turn waits for the function.</summary>
-    private async Task RequireEndAsync(Task filling, CommitLoads loads, string step, string instanceId)
+    private async Task RequireEndAsync(Task filling, CommitLoads loads, string step)
     {
         do
         {
-            await filling.WaitAsync(MaxDecisionTime, calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await filling.WaitAsync(MaxDecisionTime, _calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         while (!filling.IsCompleted && loads.IsRunning);
 
         if (!filling.IsCompleted)
         {
             throw new InvalidOperationException(
-                $"step '{step}' of workflow instance '{instanceId}' has not decided within {MaxDecisionTime.TotalSeconds} s. "
+                $"step '{step}' of workflow instance '{response.InstanceId}' has not decided within {MaxDecisionTime.TotalSeconds} s. "
                 + "Its function must not await the workflow's context; slow work belongs in an activity");
         }
     }
 
-    private Outcome Write(AtomicCommit commit, object? result, DataConverter values)
+    private string Write(AtomicCommit commit, object? result, DataConverter values)
     {
         try
         {
@@ -171,19 +189,20 @@ internal sealed class TurnDecisions(ClusterCalls calls, CancellationToken cancel
             if (written?.Length > MaxResultLength)
             {
                 var problem = $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";
-                return new(CommitChecks.InputThatFails(problem), Streams: []);
+                return CommitChecks.InputThatFails(problem);
             }
 
-            return new(InputOf(new(CommitInput.MessageOf(commit, calls.Values), written)), commit.DecidedStreams);
+            return InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written));
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
             // The application's converters and getters throw all kinds.
-            return new(CommitChecks.InputThatFails($"the decision's result or commit cannot be written: {cause.Message}"), Streams: []);
+            return CommitChecks.InputThatFails($"the decision's result or commit cannot be written: {cause.Message}");
         }
     }
 
     /// <param name="Input">What the cluster gets as the step's input.</param>
-    /// <param name="Streams">The streams that it appends to.</param>
-    private sealed record Outcome(string Input, List<StreamName> Streams);
+    /// <param name="Outdated">Null unless the function has thrown on states that did not hold together.</param>
+    /// <param name="Bug">Null unless it has thrown an exception that needs a fix.</param>
+    private sealed record Outcome(string Input, DecisionAttempt? Outdated = null, Exception? Bug = null);
 }

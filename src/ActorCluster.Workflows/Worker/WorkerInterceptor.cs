@@ -132,13 +132,14 @@ internal sealed class WorkerInterceptor(
                 }
 
                 LastCommit.FoldEnd(turn);
-                using var decisions = turn is null || channel.Calls is null ? null : new TurnDecisions(channel.Calls, cancellation);
+                using var decisions =
+                    turn is null || channel.Calls is null ? null : new TurnDecisions(turn, Review, channel.Calls, cancellation);
                 if (decisions is not null)
                 {
                     await CommitChecks.RunAsync(turn!, Defaults.HasNewDefaults(token), channel.Calls!, cancellation).ConfigureAwait(false);
 
                     // An early turn must not hold back its activity's result. An ordinary turn follows it.
-                    var isDecided = await decisions.TryRunAsync(turn!, mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
+                    var isDecided = await decisions.TryRunAsync(mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
                     turn = isDecided ? turn : null;
                 }
 

@@ -132,12 +132,14 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
         var receiver = new GroupReceiver(new GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
-        var runs = new HandlerRuns(new(Log, "t", "g"), TimeProvider.System);
+        using var runner = new HandlerRunner(
+            received, commit => Task.FromResult(commit.Put("k", "v")), next: null, new(Log, "t", "g"), TimeProvider.System, default);
+        WorkProblem? obstacle = null;
 
-        await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), next: null, CancellationToken.None);
+        await runner.RunAsync(reported => obstacle = reported);
 
         Assert.Equal(["commit", "release"], node.Calls);
-        Assert.Contains(cause, runs.Obstacle?.Text);
+        Assert.Contains(cause, obstacle?.Text);
     }
 
     /// <summary>A node of an earlier release that refuses commits, and accepts settlements.</summary>

@@ -42,6 +42,15 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     public bool FailsTestsAtStuckWorkflows => Release >= ReleaseDefaults.V0_10;
 
     /// <summary>
+    /// Only a declared exception of a decision is a refusal, and gets a 4xx status. A workflow waits for the fix of any other. A decision
+    /// that throws dooms its commit.
+    /// </summary>
+    public bool DeclaresRefusals => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A test's fault mode also runs decisions twice.</summary>
+    public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
     /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.

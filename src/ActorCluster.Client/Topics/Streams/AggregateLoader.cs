@@ -15,6 +15,9 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
 
     public ReadLevel? Level { get; init; }
 
+    /// <summary>See <see cref="WantedStream.Claim"/>.</summary>
+    public TimeSpan? Claim { get; init; }
+
     /// <summary>The last version to fold; null for all.</summary>
     public long? ThroughVersion { get; init; }
 
@@ -141,7 +144,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     private async Task<(FoldedStream<T> Stream, T? State)> ReadAsync(CancellationToken cancellation)
     {
         var cached = FindCached();
-        var first = await _pages.ReadFirstAsync(topic, new(key, cached), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
         return await ContinueAsync(cached, first, cancellation).ConfigureAwait(false);
     }
 

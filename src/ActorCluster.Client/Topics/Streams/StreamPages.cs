@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
@@ -29,7 +30,8 @@ internal sealed record SnapshotName(string Name, string Tag)
 
 /// <param name="Key">The stream's key.</param>
 /// <param name="Cached">The state after which the reader wants to continue; null if it has none.</param>
-internal readonly record struct WantedStream(string Key, FoldedStream? Cached = null);
+/// <param name="Claim">Null unless a decision reads the stream. Then it is how long other clients' decisions are to wait.</param>
+internal readonly record struct WantedStream(string Key, FoldedStream? Cached = null, TimeSpan? Claim = null);
 
 /// <summary>Reads streams page by page.</summary>
 internal sealed class StreamPages(ClusterCalls calls)
@@ -81,6 +83,12 @@ internal sealed class StreamPages(ClusterCalls calls)
         async Task<StreamResponse> OverGrpcAsync(NodeCalls node)
         {
             var request = RequestOf(topic, [wanted], snapshot);
+            if (wanted.Claim is { } claim)
+            {
+                request.Decider = StreamQueues.Of(calls).Decider;
+                request.ClaimMs = (int)claim.TotalMilliseconds;
+            }
+
             var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, level, cancellation)
                 .ConfigureAwait(false);
             return PageOf(response.Streams[0], response.LogId);
@@ -105,7 +113,7 @@ internal sealed class StreamPages(ClusterCalls calls)
     {
         var request = new P.ReadStreamsRequest { Topic = topic, Snapshot = snapshot?.Name ?? "", Tag = snapshot?.Tag ?? "" };
         var length = 0;
-        foreach (var (key, cached) in streams)
+        foreach (var (key, cached, _) in streams)
         {
             request.Keys.Add(key);
             if (cached is not null)

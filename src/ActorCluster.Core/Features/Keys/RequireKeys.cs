@@ -28,12 +28,21 @@ public sealed record RequireKeys(IReadOnlyList<KeyCompare> Conditions) : Operati
                 var key = condition.Keys.Key;
                 var name = Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, MaxKeyBytesShown)]);
                 var found = keys.Read(new ReadRange(new(key, default))).Result?.KeyValues is [var only] ? only : null;
-                return new(RejectionReason.Conflict, $"a condition failed: key '{name}' {Describe(condition, found)}; nothing was changed");
+                var message = $"a condition failed: key '{name}' {Describe(condition, found)}; nothing was changed";
+                return new(RejectionReason.Conflict, message) { Condition = FailedConditions.OfKey(key.Span, NumberOf(condition, found)) };
             }
         }
 
         return null;
     }
+
+    /// <summary>A value or an absence can return, so that one condition loses two races. The key's revision tells them apart.</summary>
+    private static long NumberOf(KeyCompare condition, KeyValue? found) => condition switch
+    {
+        { Target: CompareTarget.Value } => found?.ModRevision.Value ?? 0,
+        { Number: 0 } => found?.CreateRevision.Value ?? 0,
+        _ => condition.Number,
+    };
 
     private static string Describe(KeyCompare condition, KeyValue? found) => found is null ? "does not exist" : condition switch
     {

@@ -1,6 +1,8 @@
+using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows;
 
@@ -118,6 +120,22 @@ internal sealed record WorkflowFailure(string Type, string Message)
     public static WorkflowFailure OfTimeout(string message) => new("System.TimeoutException", message);
 
     public static WorkflowFailure OfAction(string problem) => Permanent("InvalidAction", problem);
+
+    /// <summary>Adds a string <c>Value</c> to the map in field 6 of the protocol's <c>TaskFailureDetails</c>.</summary>
+    public WorkflowFailure WithProperty(string name, string text)
+    {
+        byte[] entry = [.. Field(1, Encoding.UTF8.GetBytes(name)), .. Field(2, Field(3, Encoding.UTF8.GetBytes(text)))];
+        return this with { Details = (byte[])[.. Details.Span, .. Field(6, entry)] };
+    }
+
+    private static byte[] Field(int number, byte[] content)
+    {
+        const int HasLength = 2;
+        var writer = new RecordWriter();
+        writer.Number((number << 3) | HasLength);
+        writer.Bytes(content);
+        return writer.Written.ToArray();
+    }
 }
 
 /// <summary>W3C trace context.</summary>

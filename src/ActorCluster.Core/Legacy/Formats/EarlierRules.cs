@@ -70,6 +70,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The state does not record its last purge of a workflow instance.</summary>
     public bool OmitsLastPurge => agreedFormat < LogFormat.Services;
 
+    /// <summary>A workflow's history does not name the condition of a commit's conflict.</summary>
+    public bool OmitsFailedConditions => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -25,6 +25,7 @@ internal sealed class EventsFeature : ServedFeature
         var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, time, replica.System.Log, faults));
         scope.OnStop(signals.Close);
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
+        replica.PeerCalls.Answer(StreamClaims.Question, replica.Services.Add(new StreamClaims(replica.PeerCalls, time)).Note);
 
         var kafka = replica.Services.Add(new KafkaUpkeep(replica, topics.Calls, replica.View, settings.Kafka, replica.Time));
         kafka.Start(replica.Background);
@@ -73,7 +74,8 @@ internal sealed class EventsFeature : ServedFeature
         new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);
 
     private static TopicsService ServiceOf(Replica replica) => new(
-        replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events);
+        replica.TopicService, replica.Services.Get<StreamClaims>(), replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers,
+        replica.Settings.Events);
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 

@@ -103,5 +103,6 @@ public static class Failures
         },
         Message = rejection.Message == KvRules.TxnTooLong ? TxnTooLong : rejection.Message,
         IsDeliveryEnded = rejection.IsDeliveryEnded,
+        Condition = rejection.Condition ?? "",
     };
 }

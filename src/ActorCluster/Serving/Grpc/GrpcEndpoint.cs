@@ -48,6 +48,11 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         {
             response.Headers[GrpcException.DetailHeader] = Escaped(detail);
         }
+
+        if (refusal.Condition is { Length: > 0 } condition)
+        {
+            response.Headers[Client.Values.FailedCondition.Header] = condition;
+        }
     }
 
     public async Task AnswerAsync(HttpContext context, GrpcRoute route, RequestTarget target)

@@ -28,7 +28,7 @@ internal static class GrpcErrors
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
         Code.Conflict when failure.IsDeliveryEnded =>
             new(GrpcStatusCode.FailedPrecondition, failure.Message) { ErrorCode = FailureCodes.DeliveryEnded },
-        Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
+        Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message) { Condition = failure.Condition },
         Code.Compacted => new(GrpcStatusCode.OutOfRange, failure.Message) { ErrorCode = ErrorCodes.Compacted },
         Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
         Code.Unavailable => GrpcException.NoLeader(failure.Message),

@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Client.Streams.Commands;
 
 public sealed class StreamQueuesTests
 {
-    private static readonly StreamName[] s_cup = [new(null, "products", "cup")];
+    private static readonly List<StreamName> s_cup = [new(null, "products", "cup")];
 
     private readonly StreamQueues _queues = new();
 
@@ -22,7 +22,7 @@ public sealed class StreamQueuesTests
     [Fact]
     public async Task A_caller_that_gives_up_leaves_all_its_queues()
     {
-        StreamName[] bowl = [new(null, "products", "bowl")];
+        List<StreamName> bowl = [new(null, "products", "bowl")];
         using var first = await _queues.EnterAsync(s_cup, TimeProvider.System, default);
         using var givingUp = new CancellationTokenSource();
         var second = _queues.EnterAsync([.. s_cup, .. bowl], TimeProvider.System, givingUp.Token);

@@ -20,11 +20,4 @@ public sealed class TurnPaceTests
 
         Assert.Equal([2 * Round, 2 * Round], pauses.Where(pause => pause > TimeSpan.Zero));
     }
-
-    [Theory]
-    [InlineData(1, 0)]
-    [InlineData(20, 25)]
-    [InlineData(99, 200)]
-    public void A_loser_backs_off_only_if_it_keeps_losing(int decisions, int longestMs) =>
-        Assert.Equal(longestMs, _pace.AfterConflict(decisions, random: 1).TotalMilliseconds);
 }

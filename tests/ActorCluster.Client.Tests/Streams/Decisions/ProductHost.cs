@@ -15,10 +15,13 @@ public abstract class ProductHost : IAsyncLifetime
 
     protected IAggregateStore<Product> Products => Host.Services.GetRequiredService<IAggregateStore<Product>>();
 
+    protected virtual ReleaseDefaults Defaults => ReleaseDefaults.V0_10;
+
     protected Func<TopicEvent<Wished>, Task> Script { get; set; } = _ => Task.CompletedTask;
 
     public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services => services
-        .AddActorClusterService("shop", ReleaseDefaults.V0_10)
+        .AddActorClusterService("shop", Defaults)
+        .AddRefusal<SoldOutException>()
         .AddAggregate<Product>()
         .AddSingleton(this)
         .AddConsumer<Scripted>("wishes", consumer =>
@@ -31,6 +34,20 @@ public abstract class ProductHost : IAsyncLifetime
 
     /// <summary>A client without the defaults, and with a cache and queues of its own, as another instance has.</summary>
     protected ActorClusterClient NewInstance() => Host.Services.GetRequiredService<ClusterNode>().CreateClient();
+
+    /// <summary>Changes products in one commit of another caller, whatever the calling flow is doing.</summary>
+    protected Task AddElsewhereAsync(params (string Key, int Units)[] changes)
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(async () =>
+            {
+                using var other = NewInstance();
+                await other.CommitAsync(commit =>
+                    Task.WhenAll(changes.Select(each => commit.UpdateAsync(each.Key, Product.Add(each.Units)))));
+            });
+        }
+    }
 
     protected async Task<int?> LeftAsync(string key) => (await Products.LoadAsync(key)).State?.Left;
 

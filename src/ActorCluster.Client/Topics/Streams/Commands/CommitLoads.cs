@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams.Commands;
@@ -8,7 +11,12 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 /// <param name="cancellation">Gives up.</param>
 internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancellation)
 {
+    private const int MaxParallelReads = 64;
+
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), FoldedStream> _loaded = [];
+
+    /// <summary>The same in their order. A load that was not awaited may add to it while the others are confirmed.</summary>
+    private readonly ConcurrentQueue<(string Topic, string Key, FoldedStream Stream)> _inOrder = [];
     private readonly SemaphoreSlim _oneAtATime = new(initialCount: 1);
     private readonly string _space = calls.Space ?? SpaceScope.Default;
     private readonly string? _firstScope = SpaceScope.Current;
@@ -16,6 +24,15 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     /// <summary>All loads reach the same incarnation of the space.</summary>
     public ClusterCalls Calls => field ??= calls.Bound();
+
+    /// <summary>Those of the host, with the defaults of the host or of the commit's workflow.</summary>
+    public required Refusals Refusals { get; init; }
+
+    /// <summary>The streams at which the commit keeps losing, and how long other instances are to wait for it.</summary>
+    public (List<StreamName> Streams, TimeSpan Time)? Claim { get; init; }
+
+    /// <summary>The first exception of a load or an update; null if none has thrown.</summary>
+    public Exception? Thrown { get; private set; }
 
     /// <summary>Whether the application has begun a load or an update that has not ended.</summary>
     public bool IsRunning => Volatile.Read(ref _running) > 0;
@@ -43,6 +60,11 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         {
             return await call().ConfigureAwait(false);
         }
+        catch (Exception thrown)
+        {
+            Thrown ??= thrown;
+            throw;
+        }
         finally
         {
             Interlocked.Decrement(ref _running);
@@ -57,9 +79,11 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     public async Task<(FoldedStream<T> Stream, T? State)> LoadAsync<T>(string topic, string key)
         where T : class
     {
-        var loader = new AggregateLoader<T>(Calls, topic, key);
+        var claim = Claim is var (streams, time) && streams.Contains(new(Calls.Space, topic, key)) ? time : TimeSpan.Zero;
+        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim };
         var loaded = await NoteFailureAsync(loader.LoadForUpdateAsync(cancellation)).ConfigureAwait(false);
         _loaded[(topic, key, typeof(T))] = loaded.Stream;
+        _inOrder.Enqueue((topic, key, loaded.Stream));
         return loaded;
     }
 
@@ -71,6 +95,51 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         var fold = await NoteFailureAsync(loader.BeginAfterAsync(stream, FoldPurpose.Read, cancellation).AsTask()).ConfigureAwait(false);
         loader.ApplyNew(fold, events.Select(each => EventWire.WireOf(each.With(Calls.Values), copies: false)));
         return fold.State;
+    }
+
+    /// <summary>
+    /// Confirms an outcome that sends no commit, without a write. The loads ran one after the other, and no version returns. So if each
+    /// stream still has its version now, they all had them at the last load. For that reason, an exception's last load is not read again.
+    /// </summary>
+    /// <returns>The outcome, or else why it does not count.</returns>
+    public async Task<DecisionAttempt> ConfirmAsync(DecisionAttempt outcome)
+    {
+        var loads = _inOrder.ToArray();
+        if (loads.Length <= 1 || (outcome.Cause is not null && cancellation.IsCancellationRequested))
+        {
+            return outcome;
+        }
+
+        try
+        {
+            foreach (var some in loads.SkipLast(outcome.Cause is null ? 0 : 1).Chunk(MaxParallelReads))
+            {
+                var reads = some.Select(load => ChangeOfAsync(load.Topic, load.Key, load.Stream));
+                var changes = await Task.WhenAll(reads).ConfigureAwait(false);
+                if (Array.Find(changes, change => change is not null) is { } first)
+                {
+                    return first;
+                }
+            }
+
+            return outcome;
+        }
+        catch (ActorClusterException failure)
+        {
+            Failure ??= failure;
+            return DecisionAttempt.Of(failure);
+        }
+    }
+
+    private async Task<DecisionAttempt?> ChangeOfAsync(string topic, string key, FoldedStream loaded)
+    {
+        var now = await new StreamPages(Calls).ReadFirstAsync(topic, new(key, loaded), snapshot: null, level: null, cancellation)
+            .ConfigureAwait(false);
+        var isUnchanged = now.Version == loaded.Version && (now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0);
+        return isUnchanged ? null : DecisionAttempt.Outdated($"key '{key}' of topic '{topic}' has changed") with
+        {
+            Condition = new(FailedCondition.OfStream, topic, key, loaded.Version),
+        };
     }
 
     private async Task<TResult> NoteFailureAsync<TResult>(Task<TResult> loading)

@@ -1,6 +1,6 @@
-using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -18,68 +18,60 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 /// <param name="cancellation">Gives up.</param>
 internal sealed class StreamCommand<T>(
     ClusterCalls calls, string topic, string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide,
-    CancellationToken cancellation)
+    CancellationToken cancellation) : DecisionRunner
     where T : class
 {
-    private const int MaxDecisions = 100;
-
-    /// <summary>
-    /// A late decision takes its chances with the expected version. If it loses, it may hold the stream the next time, unless it took this
-    /// long.
-    /// </summary>
-    private static readonly TimeSpan TooSlowToHold = TimeSpan.FromMilliseconds(500);
+    private static readonly string NameInFaultMode = $"a decision on {typeof(T).Name}";
 
     private readonly long _startedAt = LoadSource.Stamp();
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
+    private TimeSpan _hold;
+    private TimeSpan _claim;
+    private LoadedStream<T?> _result = null!;
 
     public async Task<LoadedStream<T?>> RunAsync()
     {
-        await LetCommitsPassAsync().ConfigureAwait(false);
-        var hold = TimeSpan.Zero;
-        for (var number = 1; ; number++)
-        {
-            var (ticket, basis) = await WaitForTurnAsync(number, hold).ConfigureAwait(false);
-            var began = calls.Clock.GetTimestamp();
-            var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
-            var took = calls.Clock.GetElapsedTime(began);
-            var isInTime = ticket.TryHandIn(decision.Proposal);
-            if (!isInTime)
-            {
-                hold = took < TooSlowToHold ? 2 * took : TimeSpan.Zero;
-            }
-
-            var result = await ConfirmAsync(basis, decision.Proposal, isInTime).ConfigureAwait(false);
-            if (result.Outcome != AppendOutcome.Overtaken)
-            {
-                return await FinishAsync(basis, decision, result).ConfigureAwait(false);
-            }
-
-            AggregateMetrics.Overtaken(typeof(T));
-            if (number == MaxDecisions)
-            {
-                var cause = result.Cause?.Message ?? $"key '{key}' of topic '{topic}' has changed";
-                throw new ActorClusterException(ErrorCodes.Conflict, $"other writers came first {MaxDecisions} times: {cause}");
-            }
-        }
+        await RunAttemptsAsync().ConfigureAwait(false);
+        return _result;
     }
 
-    /// <summary>A commit that has lost a race would otherwise lose to each quicker update.</summary>
-    private async ValueTask LetCommitsPassAsync()
+    /// <summary>A late decision takes its chances with the expected version. If it loses, the others wait for it the next time.</summary>
+    protected override async Task<DecisionAttempt> AttemptAsync()
     {
-        var queues = calls.State.Get<StreamQueues>();
-        StreamName[] stream = [new(calls.Space, topic, key)];
-        if (queues.IsBusy(stream))
+        var (ticket, basis) = await WaitForTurnAsync().ConfigureAwait(false);
+        var began = calls.Clock.GetTimestamp();
+        var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
+        var isInTime = ticket.TryHandIn(decision.Proposal);
+        _hold = isInTime ? _hold : DecisionRules.HoldFor(calls.Clock.GetElapsedTime(began));
+        var result = await ConfirmAsync(basis, decision.Proposal, isInTime).ConfigureAwait(false);
+        if (result.Outcome == AppendOutcome.Overtaken)
         {
-            (await queues.EnterAsync(stream, calls.Clock, cancellation).ConfigureAwait(false)).Dispose();
+            AggregateMetrics.Overtaken(typeof(T));
+            _claim = DecisionRules.ClaimAfter(Number, calls.Clock.GetElapsedTime(began));
+            return DecisionAttempt.Outdated(result.Cause?.Message ?? $"key '{key}' of topic '{topic}' has changed");
         }
+
+        if (result.Outcome == AppendOutcome.Failed)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return DecisionAttempt.Thrown(result.Cause!);
+        }
+
+        if (decision.Thrown is { } thrown)
+        {
+            return DecisionAttempt.Thrown(thrown);
+        }
+
+        _result = await ResultOfAsync(basis, decision, result).ConfigureAwait(false);
+        return DecisionAttempt.Done;
     }
 
-    private async Task<(Ticket<T> Ticket, Basis<T> Basis)> WaitForTurnAsync(int number, TimeSpan hold)
+    private async Task<(Ticket<T> Ticket, Basis<T> Basis)> WaitForTurnAsync()
     {
         while (true)
         {
-            var ticket = new Ticket<T>(number, hold, cancellation);
-            calls.State.Get<StreamTurns<T>>().Join(calls, topic, key, ticket);
+            var ticket = new Ticket<T>(Number, _hold, _claim, cancellation);
+            StreamQueues.Of(calls).Join(calls, topic, key, ticket);
             if (await ticket.WaitAsync().ConfigureAwait(false) is { } basis)
             {
                 return (ticket, basis);
@@ -91,11 +83,13 @@ internal sealed class StreamCommand<T>(
     {
         try
         {
-            return await DecideAsync(ticket, basis).ConfigureAwait(false);
+            var decision = await DecideAsync(ticket, basis).ConfigureAwait(false);
+            var isRepeated = Number == 1 && DecisionFaults.Repeats(calls, NameInFaultMode);
+            return isRepeated ? await DecideAsync(ticket, basis with { State = null }).ConfigureAwait(false) : decision;
         }
-        catch (Exception refusal)
+        catch (Exception thrown)
         {
-            return new(State: null, Proposal: null, ExceptionDispatchInfo.Capture(refusal));
+            return new(State: null, Proposal: null, thrown);
         }
     }
 
@@ -183,15 +177,8 @@ internal sealed class StreamCommand<T>(
             : (await new StreamAppender(basis.Calls, basis.Stream.LogId).AppendAsync([proposal]).ConfigureAwait(false))[0];
     }
 
-    private async Task<LoadedStream<T?>> FinishAsync(Basis<T> basis, Decision decision, AppendResult result)
+    private async Task<LoadedStream<T?>> ResultOfAsync(Basis<T> basis, Decision decision, AppendResult result)
     {
-        decision.Refusal?.Throw();
-        if (result is { Outcome: AppendOutcome.Failed, Cause: { } failure })
-        {
-            cancellation.ThrowIfCancellationRequested();
-            ExceptionDispatchInfo.Throw(failure);
-        }
-
         var loader = new AggregateLoader<T>(basis.Calls, topic, key);
         if (result.Outcome == AppendOutcome.Repeated)
         {
@@ -214,6 +201,6 @@ internal sealed class StreamCommand<T>(
 
     /// <param name="State">The caller's result, with the new events.</param>
     /// <param name="Proposal">Null if there is nothing to append.</param>
-    /// <param name="Refusal">The exception of the decision, or of its events' trial.</param>
-    private readonly record struct Decision(T? State, Proposal? Proposal, ExceptionDispatchInfo? Refusal = null);
+    /// <param name="Thrown">The exception of the decision, or of its events' trial.</param>
+    private readonly record struct Decision(T? State, Proposal? Proposal, Exception? Thrown = null);
 }

@@ -1,47 +1,95 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
 namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>One stream of one space.</summary>
 internal readonly record struct StreamName(string? Space, string Topic, string Key);
 
 /// <summary>
-/// Lets a client's commits take turns at a stream that they compete for. Without that, 100 commits that load one product would each win
-/// once and lose 50 times on average. The expected version keeps them correct in any case, so a turn may end early. Thread-safe.
+/// Lines up a client's decisions, stream by stream. The commands that arrive during a turn share a later one, so each command's load begins
+/// after its arrival. A commit gets a turn of its own from its first conflict on: otherwise 100 commits that load one product would each
+/// lose 50 times on average. The expected version keeps them correct in any case, so a turn may end early. Thread-safe.
 /// </summary>
-/// <remarks>A stream has a queue from its first conflict until no commit waits. Other streams pay nothing.</remarks>
 internal sealed class StreamQueues
 {
-    /// <summary>A decision that hangs holds up the others only for this long.</summary>
+    /// <summary>A commit's code that hangs holds up the others only for this long.</summary>
     private static readonly TimeSpan MaxTurn = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<StreamName, Line> _lines = [];
 
-    /// <summary>Whether commits take turns at one of these streams now.</summary>
-    public bool IsBusy(IEnumerable<StreamName> streams)
+    /// <summary>The turns that have not begun. Work that is bound to one incarnation of a space shares none with other callers.</summary>
+    private readonly Dictionary<(AggregateKey Stream, Incarnation? Required), object> _open = [];
+
+    /// <summary>Names this client to the nodes, which let its loads pass its own claims.</summary>
+    public long Decider { get; } = Random.Shared.NextInt64(1, long.MaxValue);
+
+    public static StreamQueues Of(ClusterCalls calls) => calls.State.Get<StreamQueues>();
+
+    /// <summary>Adds a command to its stream's next turn, which begins at once if the stream is idle. The calls must be pinned.</summary>
+    public void Join<T>(ClusterCalls calls, string topic, string key, Ticket<T> ticket)
+        where T : class
     {
+        var lane = (AggregateKey.Of<T>(calls, topic, key), calls.Required);
+        Turn<T> turn;
         lock (_gate)
         {
-            return _lines.Count > 0 && streams.Any(_lines.ContainsKey);
+            if (_open.GetValueOrDefault(lane) is Turn<T> open)
+            {
+                open.Add(ticket);
+                return;
+            }
+
+            _open[lane] = turn = new(calls, topic, key);
+            turn.Add(ticket);
+        }
+
+        // A turn's requests belong to the flow of its first command.
+        _ = RunAsync(Join(new(calls.Space, topic, key), commits: 0));
+
+        async Task RunAsync(Line line)
+        {
+            await line.Head.WaitAsync().ConfigureAwait(false);
+            lock (_gate)
+            {
+                _open.Remove(lane);
+            }
+
+            await turn.RunAsync(line.Pace, () => line.Members > 1).ConfigureAwait(false);
+            Leave(line, commits: 0);
+            line.Head.Release();
         }
     }
 
-    /// <summary>Waits for a turn at each stream. All callers take their streams in the same order, so they cannot deadlock.</summary>
+    /// <summary>Whether commits take turns at one of these streams now.</summary>
+    public bool IsBusy(List<StreamName> streams)
+    {
+        lock (_gate)
+        {
+            return streams.Exists(stream => _lines.GetValueOrDefault(stream) is { Commits: > 0 });
+        }
+    }
+
+    /// <summary>Waits for a commit's turn at each stream. All commits take their streams in one order, so they cannot deadlock.</summary>
     /// <returns>Ends the turn.</returns>
     public async Task<IDisposable> EnterAsync(IEnumerable<StreamName> streams, TimeProvider clock, CancellationToken cancellation)
     {
-        var turn = new HeldTurn(this);
+        var turn = new HeldTurn(this, clock);
         var ordered = streams.Distinct()
             .OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Key, StringComparer.Ordinal);
         foreach (var stream in ordered)
         {
-            var line = Join(stream);
+            var line = Join(stream, commits: 1);
             try
             {
                 await line.Head.WaitAsync(cancellation).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
-                Leave(line);
+                Leave(line, commits: 1);
                 turn.Dispose();
                 throw;
             }
@@ -49,26 +97,26 @@ internal sealed class StreamQueues
             turn.Add(line);
         }
 
-        turn.EndAfter(MaxTurn, clock);
         return turn;
     }
 
-    private Line Join(StreamName stream)
+    private Line Join(StreamName stream, int commits)
     {
         lock (_gate)
         {
             var line = _lines.GetValueOrDefault(stream) ?? (_lines[stream] = new(stream));
             line.Members++;
+            line.Commits += commits;
             return line;
         }
     }
 
-    private void Leave(Line line)
+    private void Leave(Line line, int commits)
     {
         lock (_gate)
         {
-            line.Members--;
-            if (line.Members == 0)
+            line.Commits -= commits;
+            if (--line.Members == 0)
             {
                 _lines.Remove(line.Stream);
             }
@@ -81,26 +129,45 @@ internal sealed class StreamQueues
 
         public SemaphoreSlim Head { get; } = new(initialCount: 1);
 
-        /// <summary>The commit that has the turn, and those that wait.</summary>
+        public TurnPace Pace { get; } = new();
+
+        /// <summary>The running turn, and those that wait.</summary>
         public int Members { get; set; }
+
+        /// <summary>How many of them belong to commits.</summary>
+        public int Commits { get; set; }
     }
 
-    private sealed class HeldTurn(StreamQueues queues) : IDisposable
+    /// <summary>Its time begins anew with each stream, so a wait for a slow stream does not block the earlier ones for long.</summary>
+    private sealed class HeldTurn : IDisposable
     {
-        private List<Line> _held = [];
-        private ITimer? _timer;
+        private readonly ConcurrentQueue<Line> _held = [];
+        private readonly StreamQueues _queues;
+        private readonly ITimer _timer;
 
-        public void Add(Line line) => _held.Add(line);
+        public HeldTurn(StreamQueues queues, TimeProvider clock)
+        {
+            _queues = queues;
+            _timer = clock.CreateTimer(_ => Release(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
 
-        public void EndAfter(TimeSpan time, TimeProvider clock) =>
-            _timer = clock.CreateTimer(_ => Dispose(), state: null, time, Timeout.InfiniteTimeSpan);
+        public void Add(Line line)
+        {
+            _held.Enqueue(line);
+            _timer.Change(MaxTurn, Timeout.InfiniteTimeSpan);
+        }
 
         public void Dispose()
         {
-            _timer?.Dispose();
-            foreach (var line in Interlocked.Exchange(ref _held, []))
+            _timer.Dispose();
+            Release();
+        }
+
+        private void Release()
+        {
+            while (_held.TryDequeue(out var line))
             {
-                queues.Leave(line);
+                _queues.Leave(line, commits: 1);
                 line.Head.Release();
             }
         }

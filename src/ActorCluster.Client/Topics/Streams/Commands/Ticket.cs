@@ -6,8 +6,9 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 /// </summary>
 /// <param name="number">Which of the command's decisions this is, from 1.</param>
 /// <param name="hold">The extra time for a decision that was too slow before; zero for any other.</param>
+/// <param name="claim">How long other instances are to wait for it.</param>
 /// <param name="cancellation">The caller's.</param>
-internal sealed class Ticket<T>(int number, TimeSpan hold, CancellationToken cancellation)
+internal sealed class Ticket<T>(int number, TimeSpan hold, TimeSpan claim, CancellationToken cancellation)
     where T : class
 {
     /// <summary>The caller continues on another thread, so a decision that blocks cannot block the turn.</summary>
@@ -18,6 +19,8 @@ internal sealed class Ticket<T>(int number, TimeSpan hold, CancellationToken can
     public int Number => number;
 
     public TimeSpan Hold => hold;
+
+    public TimeSpan Claim => claim;
 
     public CancellationToken Cancellation => cancellation;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
@@ -55,9 +56,9 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
             var results = await new StreamAppender(bound, stream.LogId).AppendAsync(proposals).ConfigureAwait(false);
 
             // A caller that comes back after its result is no sign of a busy stream.
-            var pause = results[0].Outcome == AppendOutcome.Overtaken
-                ? pace.AfterConflict(decisions, Random.Shared.NextDouble())
-                : pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: _waiting.Count > 0 || hasNextTurn());
+            var hasLost = results[0].Outcome == AppendOutcome.Overtaken;
+            var pause = pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: !hasLost && (_waiting.Count > 0 || hasNextTurn()));
+            pause = hasLost ? DecisionRules.PauseAfter(decisions, Random.Shared.NextDouble()) : pause;
             foreach (var (proposal, result) in proposals.Zip(results))
             {
                 proposal.SetResult(result);
@@ -73,7 +74,8 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         try
         {
             abandoned.Token.ThrowIfCancellationRequested();
-            return await new AggregateLoader<T>(bound, topic, key).LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+            var loader = new AggregateLoader<T>(bound, topic, key) { Claim = _waiting.Max(ticket => ticket.Claim) };
+            return await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

@@ -50,7 +50,7 @@ internal sealed class KeyIndex(Topic topic)
             : 0;
 
     /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
-    public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
+    public Rejection? Mismatch(IReadOnlyList<KeyVersionCheck> checks, string result)
     {
         for (var i = 0; i < checks.Count; i++)
         {
@@ -59,7 +59,8 @@ internal sealed class KeyIndex(Topic topic)
                 && (expected > 0 || Store.Get(EventTables.Versions, KeyOf(key)) is not null))
             {
                 var shown = string.Concat(key.EnumerateRunes().Take(MaxKeyShown));
-                return $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}";
+                var message = $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}: {result}";
+                return new(RejectionReason.Conflict, message) { Condition = FailedConditions.OfStream(topic.Name, key, expected) };
             }
         }
 

@@ -26,9 +26,7 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
     }
 
     public override Rejection? Check(RuleContext context) => StreamOperation.Check(context, Topic, Key)
-        ?? (context.Get<EventStore>().TopicOf(Topic).Keys.Mismatch([new(Key, Version)]) is { } problem
-            ? new(RejectionReason.Conflict, $"{problem}: nothing was changed")
-            : null);
+        ?? context.Get<EventStore>().TopicOf(Topic).Keys.Mismatch([new(Key, Version)], "nothing was changed");
 
     public override OperationResult Apply(RuleContext context) => new StreamChanged(0);
 }

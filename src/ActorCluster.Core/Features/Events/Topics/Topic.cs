@@ -168,10 +168,13 @@ internal sealed partial class Topic(string name, EventStore store)
     /// <summary>The conflict with a publish's expected offset or versions; null if there is none.</summary>
     public Rejection? Unexpected(Publish publish)
     {
-        var problem = publish.ExpectedLast is { } expected && expected.Value != Log.Last && (expected != Offset.Zero || Exists)
-            ? $"the last offset of topic '{name}' is {Log.Last}, not {expected}"
-            : Keys.Mismatch(publish.ExpectedVersions);
-        return problem is null ? null : new(RejectionReason.Conflict, $"{problem}: nothing was published");
+        if (publish.ExpectedLast is not { } expected || expected.Value == Log.Last || (expected == Offset.Zero && !Exists))
+        {
+            return Keys.Mismatch(publish.ExpectedVersions, "nothing was published");
+        }
+
+        var message = $"the last offset of topic '{name}' is {Log.Last}, not {expected}: nothing was published";
+        return new(RejectionReason.Conflict, message) { Condition = FailedConditions.OfTopic(name, expected.Value) };
     }
 
     public void Configure(TopicOptions options)

@@ -10,6 +10,7 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal sealed class TurnCommits(RuleContext context)
 {
     private const int MaxKeyBytesShown = 200;
+    private const int DefaultsWithConditions = 11;
 
     private readonly HashSet<string> _written = [];
 
@@ -27,7 +28,8 @@ internal sealed class TurnCommits(RuleContext context)
         {
             var key = Encoding.UTF8.GetString(twice.Span[..Math.Min(twice.Length, MaxKeyBytesShown)]);
             var message = $"another commit of this turn writes key '{key}': await that one first";
-            return Activities.Failed(WorkflowFailure.Permanent("conflict", message));
+            var condition = FailedConditions.OfKey(twice.Span, context.Get<KvStore>().Reader.Revision.Value);
+            return Failed(instanceId, new(RejectionReason.Conflict, message) { Condition = condition });
         }
 
         var store = context.Get<KvStore>();
@@ -38,7 +40,7 @@ internal sealed class TurnCommits(RuleContext context)
             .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. publishes], instanceId);
         if (rejection is not null)
         {
-            return Activities.Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
+            return Failed(instanceId, rejection);
         }
 
         ids?.NoteApplied();
@@ -69,6 +71,15 @@ internal sealed class TurnCommits(RuleContext context)
         RejectionReason.NotFound => "not_found",
         _ => "invalid",
     };
+
+    /// <summary>A worker retries by other rules if the condition is named, and one of release 0.10 could not replay that.</summary>
+    private WorkflowEvent Failed(string instanceId, Rejection rejection)
+    {
+        var failure = WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message);
+        var isNamed = rejection.Condition is not null && !context.Earlier.OmitsFailedConditions
+            && context.Open<WorkflowStore>().Instances.Find(instanceId)?.Defaults >= DefaultsWithConditions;
+        return Activities.Failed(isNamed ? failure.WithProperty("actorcluster-condition", rejection.Condition!) : failure);
+    }
 
     /// <summary>An instance that began with earlier defaults keeps its IDs, so a restore repeats those that readers have seen.</summary>
     private string SpaceInIdsOf(string instanceId, WorkflowEvent action) =>

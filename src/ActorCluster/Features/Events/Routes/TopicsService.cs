@@ -19,7 +19,7 @@ namespace ActorCluster.Events.Routes;
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(
-    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
+    TopicService topics, StreamClaims claims, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
 {
     /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -50,6 +50,12 @@ internal class TopicsService(
     public async ValueTask<IMessage?> ReadStreamsAsync(UnaryRequest message, UnaryCall call)
     {
         var request = message.Read(P.ReadStreamsRequest.Parser);
+        if (request is { Decider: not 0, Keys: [var key] })
+        {
+            var claimMs = request.ClaimMs > 0 && MayWrite(request.Topic, call) ? request.ClaimMs : 0;
+            await claims.TakeTurnAsync(new(request.Topic, key, request.Decider, claimMs), call.RequestAborted);
+        }
+
         var level = HttpReads.LevelOf(call.Headers);
         var query = new StreamsQuery(request.Topic, request.Keys, limits.MaxFetchEvents, limits.MaxFetchBytes)
         {
@@ -156,6 +162,9 @@ internal class TopicsService(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
         return new P.AcknowledgeResponse { NotHeld = { (await topics.Calls.ChangeAsync(settle, call.RequestAborted)).NotHeld } };
     }
+
+    private bool MayWrite(string topic, UnaryCall call) => call.Http is not { } http || gate.IsOpenTo(http)
+        || gate.GrantsOf(http)?.Allow(Core.Auth.KeyAccess.Write, NamedPermissions.Named($"+topics/{topic}")) == true;
 
     /// <summary>Another log uses the same offsets for other events.</summary>
     private static Dictionary<string, KnownEvent> KnownIn(P.ReadStreamsRequest request, ulong logId) => request.Known

@@ -22,6 +22,19 @@ internal sealed class SeededInjector(FaultPlan plan) : FaultInjector
     /// <summary>Sorted, and without duplicates, because the order and the number of occurrences depend on timing.</summary>
     public IReadOnlyList<string> Injected => [.. _injected.Keys.Order(StringComparer.Ordinal)];
 
+    public override bool RepeatsDecision(string name)
+    {
+        _hasRunWork = true;
+        var first = new Run(new(name, Attempt: 1), number: 1);
+        if (!plan.Repeats(first.Work, first.Number))
+        {
+            return false;
+        }
+
+        Record(first, "was dropped, as after a conflict");
+        return true;
+    }
+
     public override async Task<T> RunAsync<T>(RepeatableWork work, Func<bool, Task<T>> run, CancellationToken cancellation)
     {
         _hasRunWork = true;

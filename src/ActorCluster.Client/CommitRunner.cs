@@ -1,0 +1,89 @@
+using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client;
+
+/// <summary>Runs code that fills commits. After a lost race, it takes a turn at their streams. Disposing of it ends that turn.</summary>
+/// <param name="calls">Null for a handler whose commit cannot decide.</param>
+/// <param name="time">Measures the pauses.</param>
+/// <param name="cancellation">Gives up.</param>
+internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, CancellationToken cancellation) : DecisionRunner, IDisposable
+{
+    private IDisposable? _turn;
+    private (List<StreamName> Streams, TimeSpan Time)? _claim;
+    private TimeSpan _took;
+
+    /// <summary>The commits of the current attempt.</summary>
+    protected List<AtomicCommit> Commits { get; } = [];
+
+    /// <summary>How many races an earlier runner of the same decision has lost, and the last one's condition.</summary>
+    protected (int Count, FailedCondition? Condition) EarlierLosses { get; set; }
+
+    /// <summary>Names the code for a test's fault mode; null if that repeats it elsewhere.</summary>
+    protected virtual string? Name => null;
+
+    protected CancellationToken Cancellation => cancellation;
+
+    public void Dispose() => Interlocked.Exchange(ref _turn, null)?.Dispose();
+
+    /// <summary>Runs the code, and adds its commits to <see cref="Commits"/>. The result is done if they may be sent.</summary>
+    protected abstract Task<DecisionAttempt> DecideAsync();
+
+    protected abstract Task<DecisionAttempt> SendAsync();
+
+    protected CommitLoads? NewLoads(Refusals? refusals = null) =>
+        calls is null ? null : new(calls, cancellation) { Refusals = refusals ?? Refusals.Of(calls), Claim = _claim };
+
+    protected sealed override async Task<DecisionAttempt> AttemptAsync()
+    {
+        var began = calls?.Clock.GetTimestamp();
+        Commits.Clear();
+        var attempt = await DecideAsync().ConfigureAwait(false);
+        if (Number == 1 && attempt.Code is null && calls is not null && DecisionFaults.Repeats(calls, Name))
+        {
+            Commits.Clear();
+            attempt = await DecideAsync().ConfigureAwait(false);
+        }
+
+        if (attempt.Code is null)
+        {
+            attempt = MustWaitForTurn()
+                ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
+                : await SendAsync().ConfigureAwait(false);
+        }
+
+        _took = calls?.Clock.GetElapsedTime(began!.Value) ?? TimeSpan.Zero;
+        return attempt;
+    }
+
+    protected override async Task<bool> WaitAfterLossAsync(DecisionAttempt lost)
+    {
+        Dispose();
+        await Task.Delay(DecisionRules.PauseAfter(Number, Random.Shared.NextDouble()), time, cancellation).ConfigureAwait(false);
+        if (ContestedAfter(lost.Condition) is { Count: > 0 } streams)
+        {
+            _claim = (streams, DecisionRules.ClaimAfter(EarlierLosses.Count + Number, _took));
+            _turn = await StreamQueues.Of(calls!).EnterAsync(streams, calls!.Clock, cancellation).ConfigureAwait(false);
+        }
+
+        return true;
+    }
+
+    /// <summary>A commit that has no turn would overtake those that wait for one, or lose.</summary>
+    private bool MustWaitForTurn() => _turn is null && ContestedAfter(EarlierLosses.Condition) is { Count: > 0 } streams
+        && (EarlierLosses.Count > 0 || StreamQueues.Of(calls!).IsBusy(streams));
+
+    /// <summary>A stream that was only loaded counts only if a conflict names it, because all commits may load it.</summary>
+    private List<StreamName> ContestedAfter(FailedCondition? lost)
+    {
+        var streams = Commits.SelectMany(commit => commit.DecidedStreams).ToList();
+        if (calls is not null && lost is { Kind: FailedCondition.OfStream })
+        {
+            streams.Add(new(calls.Space, lost.Topic, lost.Key));
+        }
+
+        return streams;
+    }
+}

@@ -1,0 +1,103 @@
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Consumers;
+
+/// <summary>Runs a handler for one delivery, and applies its commit.</summary>
+/// <param name="received">The event.</param>
+/// <param name="run">Calls a new handler, which adds its effects to the commit.</param>
+/// <param name="next">Takes the event that the commit brings; null asks for none.</param>
+/// <param name="log">The consumer's.</param>
+/// <param name="time">Measures the pauses.</param>
+/// <param name="cancellation">The handler's token.</param>
+internal sealed class HandlerRunner(
+    ReceivedEvent received, Func<AtomicCommit, Task> run, NextEvent? next, ConsumerLog log, TimeProvider time,
+    CancellationToken cancellation) : CommitRunner((received.Batch.Calls as GroupCalls)?.Cluster, time, cancellation)
+{
+    private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
+
+    private Action<WorkProblem?> _report = null!;
+
+    /// <param name="report">Is told why the cluster cannot take the commit, or null if it has taken it.</param>
+    public Task RunAsync(Action<WorkProblem?> report)
+    {
+        _report = report;
+        return RunAttemptsAsync();
+    }
+
+    /// <summary>A test's fault mode may run the handler twice, as after a crash before the commit. The last run counts.</summary>
+    protected override async Task<DecisionAttempt> DecideAsync()
+    {
+        var handling = received.RunHandlerAsync(RunOnceAsync, Cancellation);
+        await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await Commits[0].OutcomeOfAsync(handling).ConfigureAwait(false);
+    }
+
+    protected override async Task<DecisionAttempt> SendAsync()
+    {
+        var commit = Commits[0];
+        var sending = commit.Count > 0 ? ReceivedEventCommits.SendAsync(received, commit, next, Cancellation) : TryAcknowledgeAsync(commit);
+        var attempt = await commit.OutcomeOfSendingAsync(sending, received.Batch.Calls.Values).ConfigureAwait(false);
+        if (attempt.Cause is null)
+        {
+            _report(null);
+        }
+        else if (received.IsSettled)
+        {
+            log.NotSettled(received, attempt.Cause);
+            return DecisionAttempt.Done;
+        }
+
+        // An applied copy would have acknowledged the event, unless the commit has no acknowledgement.
+        return attempt.MayBeDone && !commit.IsEventErased ? attempt with { MayBeDone = false } : attempt;
+    }
+
+    /// <summary>The event is not at fault. Counting an outage as attempts would turn the whole topic into dead letters.</summary>
+    protected override async Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt)
+    {
+        if (verdict == Verdict.LostRace && Commits[0].LoadCount == 0)
+        {
+            return await base.OutlastAsync(verdict, attempt).ConfigureAwait(false);
+        }
+
+        _report(verdict == Verdict.Outage ? WorkProblem.Of((ActorClusterException)attempt.Cause!, otherwise: ProblemCause.Work) : null);
+        log.Postponed(received, attempt.Cause!);
+        await received.ReleaseAsync(PostponeFor, Cancellation).ConfigureAwait(false);
+        return false;
+    }
+
+    private async Task RunOnceAsync()
+    {
+        var space = received.Space ?? SpaceScope.Default;
+        var commit = new AtomicCommit { HandlerSpace = space, HeadersOfParts = received.Collector, Loads = NewLoads() };
+        Commits.Clear();
+        Commits.Add(commit);
+        var loads = new HandlerLoads(received.Space, (received.Topic, received.Key));
+        await loads.RecordAsync(() => commit.FillAsync(run)).ConfigureAwait(false);
+        foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
+        {
+            commit.Expect(topic, key, version);
+        }
+
+        commit.IsEventErased = loads.HasErasedOwnStream;
+    }
+
+    /// <summary>After a failure, the handler's loop sends an ordinary acknowledgement, and reports if that fails too.</summary>
+    private async Task TryAcknowledgeAsync(AtomicCommit empty)
+    {
+        try
+        {
+            if (next is { IsWorthEmptyCommit: true } && !received.IsSettled)
+            {
+                await ReceivedEventCommits.SendAsync(received, empty, next, Cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (failure is ActorClusterException or OperationCanceledException or ObjectDisposedException)
+        {
+            received.MarkUnsettled();
+        }
+    }
+}

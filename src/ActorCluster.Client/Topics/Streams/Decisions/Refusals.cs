@@ -1,0 +1,43 @@
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Topics.Streams.Decisions;
+
+/// <summary>A class of exceptions by which a service's decisions say no.</summary>
+/// <param name="Class">Its subclasses count too.</param>
+/// <param name="Status">The HTTP status of a request that it ends; null for the usual one.</param>
+internal sealed record DeclaredRefusal(Type Class, int? Status)
+{
+    /// <summary>Not 409, which says that the same request may succeed when it is sent again.</summary>
+    public const int UsualStatus = 422;
+}
+
+/// <summary>The refusals that a host has declared. It sets them before its client is used.</summary>
+internal sealed class Refusals
+{
+    public IReadOnlyList<DeclaredRefusal> Declared { get; set; } = [];
+
+    /// <summary>Whether any other exception of a decision is a bug, and each one that escapes its call dooms the commit.</summary>
+    public bool AreRequired { get; set; }
+
+    public static Refusals Of(ClusterCalls calls) => calls.State.Get<Refusals>();
+
+    /// <summary>The declaration of the exception's nearest class; null if it is no refusal. One with a status goes first.</summary>
+    public DeclaredRefusal? Find(Exception thrown)
+    {
+        for (var type = thrown is DoomedCommitException ? null : thrown.GetType(); type is not null; type = type.BaseType)
+        {
+            if (Declared.Where(each => each.Class == type).MaxBy(each => each.Status) is { } found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
+}
+
+/// <summary>Code has gone on after an exception of one of its commit's decisions. That is a bug, whatever refusals it declares.</summary>
+internal sealed class DoomedCommitException(Exception thrown) : InvalidOperationException(
+    $"a decision has thrown {thrown.GetType().Name} ({thrown.Message}), so nothing of its commit is stored. Await each UpdateAsync, and "
+    + "let its exception end the function or the handler. To go on after a refusal that AddRefusal declares, call TryUpdateAsync",
+    thrown);

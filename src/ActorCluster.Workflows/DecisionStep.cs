@@ -1,0 +1,67 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Worker;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>A step that decides. Each attempt is a call of the commit's activity. This is orchestrator code.</summary>
+internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, string activity, Func<AtomicCommit, Task<TResult>> decide)
+    : DecisionRunner
+{
+    private (int Count, FailedCondition? Condition) _losses;
+    private TResult _result = default!;
+
+    protected override bool KeepsContext => true;
+
+    public async Task<TResult> RunAsync()
+    {
+        await RunAttemptsAsync();
+        return _result;
+    }
+
+    /// <summary>Losers that retried together would lose together again. Histories without named conditions replay that.</summary>
+    protected override Task<DecisionAttempt> AttemptAsync() =>
+        _losses.Condition is { Kind: not "" } ? StreamSteps.Of(context).RetryInOrderAsync(CallAsync) : CallAsync();
+
+    protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost)
+    {
+        _losses = (_losses.Count + 1, lost.Condition);
+        return Task.FromResult(true);
+    }
+
+    protected override async Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt)
+    {
+        _losses = verdict == Verdict.LostRace ? (1, attempt.Condition) : default;
+        if (!await CommitPauses.WaitAsync(context, Number, attempt.Cause!.Message, needsTime: verdict == Verdict.Outage))
+        {
+            throw attempt.Cause;
+        }
+
+        return true;
+    }
+
+    private async Task<DecisionAttempt> CallAsync()
+    {
+        try
+        {
+            var input = new DecisionInput(DecideAsync, RunningTurns.DefaultsOf(context), _losses);
+            _result = await context.CallActivityAsync<TResult>(activity, input, TurnDecisions.Options);
+            return DecisionAttempt.Done;
+        }
+        catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)
+        {
+            return DecisionAttempt.Thrown(DecisionRefusedException.Parse(failed.FailureDetails.ErrorMessage));
+        }
+        catch (TaskFailedException failed)
+        {
+            var failure = failed.FailureDetails;
+            var named = failure.Properties?.TryGetValue(FailedCondition.Header, out var text) == true ? text as string : null;
+            var condition = FailedCondition.Parse(named) ?? FailedCondition.Unnamed(failure.ErrorMessage);
+            return DecisionAttempt.Of(new(failure.ErrorType, failure.ErrorMessage) { Condition = condition });
+        }
+    }
+
+    private async Task<object?> DecideAsync(AtomicCommit commit) => await decide(commit).ConfigureAwait(false);
+}
