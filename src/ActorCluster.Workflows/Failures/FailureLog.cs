@@ -48,6 +48,15 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
+    public void DecisionFailed(string instanceId, string step, Exception bug)
+    {
+        // Steps can have names without end.
+        if (CountIfDue("decision", $"{bug.GetType()}") is not null)
+        {
+            LogDecisionFailed(_log, bug, instanceId, step, bug.Message);
+        }
+    }
+
     public void TimerLeft(RunningTurn turn)
     {
         if (CountIfDue("timer", NameOf(turn)) is not null)
@@ -99,6 +108,11 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         "Workflow instance '{InstanceId}' cannot commit and will retry, because the callback of AddEventHeaders threw: {Cause} "
         + "The callback also runs in workers, where there is no HttpContext.")]
     private static partial void LogHeadersFailed(ILogger logger, Exception exception, string instanceId, string cause);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Workflow instance {InstanceId} waits for other code, because its step '{Step}' has thrown no declared refusal: {Cause}")]
+    private static partial void LogDecisionFailed(ILogger logger, Exception exception, string instanceId, string step, string cause);
 
     private sealed class Repeats
     {
