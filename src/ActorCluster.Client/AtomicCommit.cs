@@ -59,9 +59,6 @@ public sealed partial class AtomicCommit
 
     internal IReadOnlyList<EventBatch> Batches => _batches;
 
-    /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
-    internal bool HasChecks => _appendChecks.Count > 0 || !_origins.IsEmpty;
-
     /// <summary>The cluster compares such a commit with earlier ones by its message IDs, so none of them may be derived.</summary>
     internal bool HasOwnMessageIds =>
         _batches.Exists(batch => !batch.HasRandomIds && batch.Events.Any(each => each.MessageId is { Length: > 0 }));

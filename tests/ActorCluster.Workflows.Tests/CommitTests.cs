@@ -11,7 +11,6 @@ using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Converters;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
-using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
@@ -131,16 +130,6 @@ public sealed class CommitTests(WorkflowHost host)
         Assert.True((await host.GetAsync(id)).ReadOutputAs<bool>());
         Assert.Equal("""["IgFh"]""", input);
         Assert.Equal("""[{"delete":[{"key":"a"}]}]""", ActorCluster.Commits.WorkflowCommits.Read(input!).Json);
-    }
-
-    [Fact]
-    public async Task A_commit_whose_checks_cannot_be_found_is_not_sent()
-    {
-        var commit = new AtomicCommit().IfUnchanged(new LoadedStream<Ledger>("ledgers", "k", 0, new()));
-        var activity = new P.ScheduleTaskAction { Input = "replaced", Tags = { CommitChecks.OptionsFor(commit)!.Tags! } };
-        var turn = new P.OrchestratorResponse { Actions = { new P.OrchestratorAction { ScheduleTask = activity } } };
-
-        await Assert.ThrowsAsync<InvalidOperationException>(() => CommitChecks.RunAsync(turn, isGuarded: false, calls: null!, default));
     }
 
     [Fact]

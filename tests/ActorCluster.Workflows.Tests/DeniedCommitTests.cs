@@ -32,6 +32,7 @@ public sealed class DeniedCommitTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerProvider>(log).AddActorClusterClient($"Endpoints={address};User=shop;Password=pw");
         builder.Services.AddActorClusterService("shop", ReleaseDefaults.V0_10)
+            .CopyMessages()
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => way switch
             {
                 "commit" => context.CommitAsync(Pay(new())),

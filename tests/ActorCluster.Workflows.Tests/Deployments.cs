@@ -16,7 +16,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
-/// <summary>A node without a worker, and the hosts of workers that a test starts and stops.</summary>
+/// <summary>A node without a worker, and the hosts of workers that a test starts and stops. Each copies its messages.</summary>
 public abstract class Deployments : IAsyncLifetime
 {
     private readonly List<IHost> _workers = [];
@@ -50,7 +50,7 @@ public abstract class Deployments : IAsyncLifetime
     {
         var before = await WorkersAsync();
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        var worker = builder.Services.AddSingleton(_node.Cluster)
+        var worker = builder.Services.AddSingleton(_node.Cluster).CopyMessages()
             .AddWorkflows(all => tasks(all.AddActivityFunc<string>("step", (_, step) => Done.Enqueue(step))));
         configure?.Invoke(worker);
         var host = builder.Build();

@@ -112,7 +112,7 @@ public sealed class ForeignScopeTests : Deployments
         await Cluster.Spaces.CreateAsync("orders");
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => Node.CreateClient());
-        var worker = builder.Services.AddActorClusterService("shelves", defaults).AddWorkflows(tasks => tasks
+        var worker = builder.Services.AddActorClusterService("shelves", defaults).CopyMessages().AddWorkflows(tasks => tasks
             .AddOrchestratorFunc("flow", context => TakeAsync(context, step, entered))
             .AddOrchestratorFunc("child", context => context.CallActivityAsync("step", "child"))
             .AddActivityFunc<string>("step", (_, name) => Done.Enqueue(name)));

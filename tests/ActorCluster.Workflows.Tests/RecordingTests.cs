@@ -32,12 +32,14 @@ public sealed class RecordingTests
     };
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_10)]
-    public async Task A_node_receives_what_was_recorded(ReleaseDefaults defaults)
+    [InlineData(ReleaseDefaults.V0_9, false)]
+    [InlineData(ReleaseDefaults.V0_10, false)]
+    [InlineData(ReleaseDefaults.V0_10, true)]
+    public async Task A_node_receives_what_was_recorded(ReleaseDefaults defaults, bool copiesMessages)
     {
         var recorder = new WireRecorder();
-        await using var host = await ActorClusterTestHost.StartAsync(services => recorder.AddTo(services)
+        await using var host = await ActorClusterTestHost.StartAsync(services => (copiesMessages ? services.CopyMessages() : services)
+            .AddBelowWorker(recorder)
             .AddActorClusterService("shop", defaults)
             .AddEventHeaders((_, headers) => headers["user"] = headers["site"] = "worker", passOn: "user")
             .AddWorkflows(Register)

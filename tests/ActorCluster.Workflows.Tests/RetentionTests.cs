@@ -16,6 +16,7 @@ public sealed class RetentionTests
     {
         await using var host = await ActorClusterTestHost.StartAsync(services => services
             .AddActorClusterService("orders", ReleaseDefaults.V0_10, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30))
+            .CopyMessages()
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc<int>("Payment", (_, day) =>
                 day == 0 ? throw new IOException("the bank is closed") : Task.CompletedTask)));
         var client = host.Services.GetRequiredService<DurableTaskClient>();

@@ -17,7 +17,7 @@ public sealed class ScopedWorkerTests
         await using var node = await ActorClusterTestHost.StartAsync(_ => { });
         await node.Cluster.Spaces.CreateAsync("acme");
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(node.Cluster).AddWorkflows(tasks => tasks
+        builder.Services.AddSingleton(node.Cluster).CopyMessages().AddWorkflows(tasks => tasks
             .AddActivityFunc<string, string?>("space", (_, _) => SpaceScope.Current)
             .AddOrchestratorFunc<string>("flow", context => context.CallActivityAsync<string>("space", "")));
         using var host = builder.Build();

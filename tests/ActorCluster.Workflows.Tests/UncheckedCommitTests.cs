@@ -72,6 +72,7 @@ public sealed class UncheckedCommitTests : Deployments
         IHost host = null!;
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => Node.CreateClient());
+        builder.Services.CopyMessages();
         var worker = builder.Services.AddActorClusterService("shelves", defaults).AddAggregate<Shelf>().AddWorkflows(tasks => tasks
             .AddOrchestratorFunc<string>("flow", PublishAsync)
             .AddOrchestratorFunc<string>("child", (context, key) => context.CommitAsync(new AtomicCommit().Publish(key, new Filled(1))))

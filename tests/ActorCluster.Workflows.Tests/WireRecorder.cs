@@ -1,10 +1,8 @@
 using ActorCluster.Client.Wire.Workers;
-using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Worker;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Microsoft.Extensions.DependencyInjection;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -27,14 +25,6 @@ internal sealed class WireRecorder : Interceptor
             }
         }
     }
-
-    /// <summary>Call it before <c>AddWorkflows</c>.</summary>
-    public IServiceCollection AddTo(IServiceCollection services) => services
-        .AddKeyedSingleton(this, (host, _) => new ClusterChannel(host))
-        .AddSingleton(host => new ClusterChannel(host)
-        {
-            Invoker = host.GetRequiredKeyedService<ClusterChannel>(this).Invoker.Intercept(this),
-        });
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,

@@ -41,6 +41,7 @@ public sealed class WorkflowHost : IAsyncLifetime
             node.Json = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
             node.Hocon = "actorcluster.breakers.shaky { max-failures = 2, reset-after = 10m, max-reset-after = 10m }";
         })
+        .CopyMessages()
         .AddWorkflows(tasks => tasks
             .AddOrchestratorFunc("test", context => _code[context.InstanceId](context))
             .AddActivityFunc("hang", _ => new TaskCompletionSource().Task)

@@ -97,7 +97,7 @@ public static class WorkflowExtensions
         ArgumentNullException.ThrowIfNull(commit);
         try
         {
-            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit), CommitChecks.OptionsFor(commit));
+            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit));
             return result.Read<CommitResult>() with { SagaIds = [] };
         }
         catch (TaskFailedException failure)

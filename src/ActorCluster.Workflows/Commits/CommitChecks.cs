@@ -1,10 +1,9 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Items;
 using Grpc.Core;
-using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Commits;
@@ -15,49 +14,19 @@ namespace ActorCluster.Workflows.Commits;
 /// </summary>
 internal static class CommitChecks
 {
-    /// <summary>Marks the action of a commit that has checks, so that they cannot be left out silently.</summary>
-    public const string Tag = "actorcluster.unchecked";
-
     private const int MaxMessageLength = 2000;
 
-    /// <summary>Compares keys by reference. The SDK passes no object from a call to its action, only the input's string.</summary>
-    private static readonly ConditionalWeakTable<string, AtomicCommit> ByInput = [];
-
-    public static TaskOptions? OptionsFor(AtomicCommit commit) =>
-        commit.HasChecks ? new TaskOptions(null, new Dictionary<string, string> { [Tag] = "" }) : null;
-
-    /// <summary>Remembers the commit, if any, from which the converter has made an activity's input.</summary>
-    public static void Note(object? value, string? input)
-    {
-        if (input is not null && value is object[] and [CommitInput { Commit: var commit }])
-        {
-            ByInput.AddOrUpdate(input, commit);
-        }
-    }
-
-    /// <param name="response">The turn.</param>
-    /// <param name="isGuarded">Whether the <see cref="AppendGuard"/> applies. An instance keeps the defaults that it began with.</param>
-    /// <param name="calls">The client of the instance's space.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>The <see cref="AppendGuard"/> applies only if the instance began with it.</summary>
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
-    /// <exception cref="InvalidOperationException">The input of a marked action is not the converter's string.</exception>
-    public static async Task RunAsync(P.OrchestratorResponse response, bool isGuarded, ClusterCalls calls, CancellationToken cancellation)
+    public static async Task RunAsync(RunningTurn turn, P.OrchestratorResponse response, ClusterCalls calls, CancellationToken cancellation)
     {
-        foreach (var activity in response.Actions.Select(action => action.ScheduleTask).OfType<P.ScheduleTaskAction>())
+        var isGuarded = turn.Defaults.RefusesUncheckedAppends;
+        foreach (var (action, input) in turn.Steps.In<CommitInput>(response))
         {
-            if (!ByInput.TryGetValue(activity.Input ?? "", out var commit) && activity.Tags.ContainsKey(Tag))
+            if (await ProblemOfAsync(input.Commit, isGuarded, HeadersOf(action), calls, cancellation).ConfigureAwait(false) is { } problem)
             {
-                throw new InvalidOperationException(
-                    $"the commit cannot be checked: an interceptor or a converter has replaced the input of '{activity.Name}'");
+                action.Input = InputThatFails(problem);
             }
-
-            if (commit is not null
-                && await ProblemOfAsync(commit, isGuarded, HeadersOf(activity), calls, cancellation).ConfigureAwait(false) is { } problem)
-            {
-                activity.Input = InputThatFails(problem);
-            }
-
-            activity.Tags.Remove(Tag);
         }
     }
 

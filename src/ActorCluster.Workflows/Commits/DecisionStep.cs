@@ -1,8 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
-using ActorCluster.Hosting;
-using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Commits;
@@ -47,8 +45,8 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
     {
         try
         {
-            var input = new DecisionInput(DecideAsync, RunningTurn.Current?.Defaults ?? new(ReleaseDefaults.V0_9), _losses);
-            _result = await context.CallActivityAsync<TResult>(activity, input, TurnDecisions.Options);
+            var input = new DecisionInput(DecideAsync, _losses);
+            _result = await context.CallActivityAsync<TResult>(activity, input);
             return DecisionAttempt.Done;
         }
         catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)

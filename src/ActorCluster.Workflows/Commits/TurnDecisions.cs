@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
@@ -7,8 +6,8 @@ using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
 using Grpc.Core;
-using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Commits;
@@ -25,46 +24,28 @@ namespace ActorCluster.Workflows.Commits;
 /// Dispose of it when the cluster has the turn, so that the next commit to the same streams can decide.
 /// </summary>
 internal sealed class TurnDecisions(
-    P.OrchestratorResponse response, ResponseReview review, ClusterCalls calls, CancellationToken cancellation)
+    RunningTurn turn, P.OrchestratorResponse response, ResponseReview review, ClusterCalls calls, CancellationToken cancellation)
     : CommitRunner(calls, calls.Clock, cancellation)
 {
-    /// <summary>Marks the action of a decision, so that it cannot be left out silently.</summary>
-    private const string Tag = "actorcluster.undecided";
-
     /// <summary>The history has the result twice: with the commit, and as the step's outcome.</summary>
     private const int MaxResultLength = 64 << 10;
 
     /// <summary>Half of a turn's default timeout. A load may take longer.</summary>
     private static readonly TimeSpan MaxDecisionTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Compares keys by reference, as <see cref="CommitChecks"/> does.</summary>
-    private static readonly ConditionalWeakTable<string, Tuple<DecisionInput, DataConverter>> ByInput = [];
-
-    private readonly List<P.ScheduleTaskAction> _steps =
-        [.. response.Actions.Select(action => action.ScheduleTask).Where(task => task?.Tags.ContainsKey(Tag) == true)];
-
+    private readonly List<(P.ScheduleTaskAction Action, DecisionInput Input)> _steps = [.. turn.Steps.In<DecisionInput>(response)];
     private readonly ClusterCalls _calls = calls;
     private Outcome[] _outcomes = [];
     private bool _mayWait;
+    private bool _isDecided;
 
-    public static TaskOptions Options => new(null, new Dictionary<string, string> { [Tag] = "" });
-
-    protected override string Name => $"step {_steps.Select(step => step.Name).Min(StringComparer.Ordinal)}";
-
-    /// <summary>Remembers the decision, if any, from which the converter has made an activity's input.</summary>
-    public static void Note(object? value, string? input, DataConverter values)
-    {
-        if (input is not null && value is object[] and [DecisionInput decision])
-        {
-            ByInput.AddOrUpdate(input, new(decision, values));
-        }
-    }
+    protected override string Name => $"step {_steps.Select(step => step.Action.Name).Min(StringComparer.Ordinal)}";
 
     /// <summary>Puts the outcomes into the response.</summary>
     /// <param name="mayWait">Whether the turn may wait behind other commits to its streams.</param>
     /// <returns>False if it would have to wait. The response must not be sent then.</returns>
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
-    /// <exception cref="InvalidOperationException">A stream cannot be folded, or an input is not the converter's string.</exception>
+    /// <exception cref="InvalidOperationException">A stream cannot be folded.</exception>
     public async Task<bool> TryRunAsync(bool mayWait)
     {
         if (_steps.Count == 0)
@@ -73,21 +54,21 @@ internal sealed class TurnDecisions(
         }
 
         _mayWait = mayWait;
-        EarlierLosses = _steps.Select(step => DecisionOf(step).Item1.Losses).MaxBy(losses => losses.Count);
+        EarlierLosses = _steps.Select(step => step.Input.Losses).MaxBy(losses => losses.Count);
         await RunAttemptsAsync().ConfigureAwait(false);
         if (Array.FindIndex(_outcomes, outcome => outcome.Bug is not null) is >= 0 and var broken)
         {
-            review.StallAtBug(response, _steps[broken].Name, _outcomes[broken].Bug!);
+            review.StallAtBug(response, _steps[broken].Action.Name, _outcomes[broken].Bug!);
             return true;
         }
 
-        return !_steps[0].Tags.ContainsKey(Tag);
+        return _isDecided;
     }
 
     /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
     protected override async Task<DecisionAttempt> DecideAsync()
     {
-        _outcomes = await Task.WhenAll(_steps.Select(DecideAsync)).ConfigureAwait(false);
+        _outcomes = await Task.WhenAll(_steps.Select(step => DecideAsync(step.Action, step.Input))).ConfigureAwait(false);
         return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
     }
 
@@ -95,10 +76,10 @@ internal sealed class TurnDecisions(
     {
         foreach (var (step, outcome) in _steps.Zip(_outcomes))
         {
-            step.Input = outcome.Input;
-            step.Tags.Remove(Tag);
+            step.Action.Input = outcome.Input;
         }
 
+        _isDecided = true;
         return Task.FromResult(DecisionAttempt.Done);
     }
 
@@ -106,12 +87,6 @@ internal sealed class TurnDecisions(
         _mayWait ? base.WaitAfterLossAsync(lost) : Task.FromResult(false);
 
     protected override Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt) => throw Outage(attempt.Cause!);
-
-    private static Tuple<DecisionInput, DataConverter> DecisionOf(P.ScheduleTaskAction step) =>
-        ByInput.TryGetValue(step.Input ?? "", out var found)
-            ? found
-            : throw new InvalidOperationException(
-                $"the decision cannot run: an interceptor or a converter has replaced the input of '{step.Name}'");
 
     private static string InputOf(DecidedCommitBody decided) => Encoding.UTF8.GetString(Json.Of(new { decided }).Span);
 
@@ -121,11 +96,10 @@ internal sealed class TurnDecisions(
     private RpcException Outage(Exception cause) => new(new(
         StatusCode.Unavailable, $"a decision of workflow instance '{response.InstanceId}' will run again: {cause.Message}", cause));
 
-    private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step)
+    private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
-        var (decision, values) = DecisionOf(step);
         var headers = CommitChecks.HeadersOf(step);
-        var loads = NewLoads(new() { Declared = review.Refusals, AreRequired = decision.Defaults.DeclaresRefusals })!;
+        var loads = NewLoads(new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals })!;
         var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
         Commits.Add(commit);
         object? result = null;
@@ -136,7 +110,7 @@ internal sealed class TurnDecisions(
         if (attempt.Cause is not { } thrown)
         {
             var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
-            return new(problem is null ? Write(commit, result, values) : CommitChecks.InputThatFails(problem));
+            return new(problem is null ? Write(commit, result) : CommitChecks.InputThatFails(problem));
         }
 
         if (attempt.IsOutdated)
@@ -181,11 +155,11 @@ internal sealed class TurnDecisions(
         }
     }
 
-    private string Write(AtomicCommit commit, object? result, DataConverter values)
+    private string Write(AtomicCommit commit, object? result)
     {
         try
         {
-            var written = result is null ? null : values.Serialize(result);
+            var written = result is null ? null : turn.Converter!.Serialize(result);
             if (written?.Length > MaxResultLength)
             {
                 var problem = $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";

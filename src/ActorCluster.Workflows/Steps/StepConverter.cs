@@ -1,5 +1,4 @@
 using ActorCluster.Workflows.Canceling;
-using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Compensation;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
@@ -24,10 +23,7 @@ internal sealed class StepConverter(DataConverter values) : DataConverter
             ScopePart.Current?.ThrowIfCanceled();
         }
 
-        var text = values.Serialize(own);
-        CommitChecks.Note(own, text);
-        TurnDecisions.Note(own, text, values);
-        return text;
+        return values.Serialize(own);
     }
 
     public override object? Deserialize(string? data, Type targetType) =>

@@ -101,14 +101,19 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
 
         return FrequentCalls.CallOf(RespondAsync());
 
+        async Task<TResponse> SendAsync()
+        {
+            using var call = continuation(request, context);
+            return await call.ResponseAsync.ConfigureAwait(false);
+        }
+
         // The SDK calls Hello before each stream, and a wrong login already fails there.
         async Task<TResponse> GreetAsync()
         {
             try
             {
                 await Connection.WhenAllowed.WaitAsync(context.Options.CancellationToken).ConfigureAwait(false);
-                using var call = continuation(request, context);
-                return await call.ResponseAsync.ConfigureAwait(false);
+                return await SendAsync().ConfigureAwait(false);
             }
             catch (RpcException failure)
             {
@@ -123,50 +128,51 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             {
                 if (request is P.ActivityResponse result)
                 {
-                    return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
+                    await CompleteAsync(result, context.Options).ConfigureAwait(false);
                 }
-
-                var turn = request as P.OrchestratorResponse;
-                var cancellation = context.Options.CancellationToken;
-                var running = work.Find(token) as RunningTurn;
-                if (running is not null && turn is not null)
+                else if (request is P.OrchestratorResponse response && work.Find(token) is RunningTurn turn)
                 {
-                    Review.Review(running, turn);
+                    await CompleteAsync(turn, response, SendAsync, context.Options.CancellationToken).ConfigureAwait(false);
                 }
-
-                using var decisions =
-                    turn is null || channel.Calls is null ? null : new TurnDecisions(turn, Review, channel.Calls, cancellation);
-                if (decisions is not null)
+                else if (!EarlyTurns.IsEarly(token))
                 {
-                    await CommitChecks.RunAsync(turn!, running!.HasNewDefaults, channel.Calls!, cancellation).ConfigureAwait(false);
-
-                    // An early turn must not hold back its activity's result. An ordinary turn follows it.
-                    var isDecided = await decisions.TryRunAsync(mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
-                    turn = isDecided ? turn : null;
+                    await SendAsync().ConfigureAwait(false);
                 }
-
-                _early?.End(token, turn);
-                if (EarlyTurns.IsEarly(token))
-                {
-                    return Activator.CreateInstance<TResponse>();
-                }
-
-                using var call = continuation(request, context);
-                return await call.ResponseAsync.ConfigureAwait(false);
             }
             catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
             {
                 // A timeout or a cancel has overtaken the item. The SDK would log that as an unexpected error.
-                return Activator.CreateInstance<TResponse>();
             }
             finally
             {
                 _early?.End(token, response: null);
             }
+
+            return Activator.CreateInstance<TResponse>(); // The protocol's answers to responses are empty.
         }
     }
 
-    private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
+    /// <summary>An early turn must not hold back its activity's result. If it would have to wait, an ordinary turn follows.</summary>
+    private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CancellationToken cancellation)
+    {
+        Review.Review(turn, response);
+        var isEarly = EarlyTurns.IsEarly(turn.Token);
+        using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, channel.Calls, cancellation);
+        var isDecided = true;
+        if (decisions is not null)
+        {
+            await CommitChecks.RunAsync(turn, response, channel.Calls!, cancellation).ConfigureAwait(false);
+            isDecided = await decisions.TryRunAsync(mayWait: !isEarly).ConfigureAwait(false);
+        }
+
+        _early?.End(turn.Token, isDecided ? response : null);
+        if (!isEarly)
+        {
+            await send().ConfigureAwait(false);
+        }
+    }
+
+    private async Task CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
         if (result.CalculateSize() is > MaxResponseBytes and var bytes)
         {
@@ -180,16 +186,17 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         {
             var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
             await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
-            return new();
+            return;
         }
 
         Review.Review(work.Find(result.CompletionToken) as RunningActivity, result);
 
         // Headers that the application has added are meant for the SDK's own method.
         var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
-        return early is not null && await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false)
-            ? new()
-            : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+        if (early is null || !await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false))
+        {
+            await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+        }
     }
 
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>
