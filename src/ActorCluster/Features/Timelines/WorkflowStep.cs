@@ -3,7 +3,6 @@ using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Timelines;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
-using ActorCluster.Routing;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Timelines;
@@ -32,7 +31,7 @@ internal sealed class WorkflowStep : TimelineStep
         _hasParent = linked.HasParent;
         _isEnded = linked.Workflow.Status.IsEnded();
         Actions = new(Changes, [linked.Workflow.Id], linked.Workflow.CreatedUnixMs);
-        if (source.MayWrite(WorkflowPermissions.Of(linked.Workflow.Name)) && RouteNames.CanAddress(linked.Workflow.Id))
+        if (source.MayWrite(WorkflowPermissions.Of(linked.Workflow.Name)))
         {
             var repairs = RepairsOf(linked.Workflow);
             var noRewind = linked.Workflow.RewindObstacle is { } obstacle ? $"no rewind: the instance {obstacle}" : null;

@@ -50,6 +50,7 @@ internal sealed class CallOrigin
             Headers = new HeaderDictionary(_headers.Length + (call.Headers.Count / 2) + ContentHeaders),
             Method = call.HttpMethod is "" ? HttpMethods.Post : call.HttpMethod,
             Path = path,
+            RawTarget = call.Path,
             QueryString = queryAt < 0 ? "" : call.Path[queryAt..],
             MaxRequestBodySize = maxBodyBytes,
         };

@@ -16,6 +16,7 @@ internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFea
         var url = message.RequestUri!;
         (Protocol, Scheme, Method) = (HttpProtocol.Http2, url.Scheme, message.Method.Method);
         (Path, QueryString) = (PathString.FromUriComponent(url.AbsolutePath).Value!, url.Query);
+        RawTarget = url.PathAndQuery;
         Add(message.Headers);
         if (message.Content is { } content)
         {

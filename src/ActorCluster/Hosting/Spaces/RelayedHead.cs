@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Access;
 using ActorCluster.Core.Records;
 using ActorCluster.Hosting.InProcess;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -11,6 +12,9 @@ namespace ActorCluster.Hosting.Spaces;
 /// <summary>A relayed request without its body. It includes what the first node knows of the caller, which members trust.</summary>
 internal static class RelayedHead
 {
+    /// <summary>Has the path as it was sent, which only an escaped percent sign makes differ. Earlier releases ignore the header.</summary>
+    private const string RawPathHeader = "actorcluster-raw-path";
+
     public static ReadOnlyMemory<byte> Write(HttpContext context, string path, X509Certificate2? certificate)
     {
         var (request, writer) = (context.Request, new RecordWriter());
@@ -28,6 +32,7 @@ internal static class RelayedHead
         writer.Bytes(certificate is null ? [] : certificate.RawDataMemory.Span);
         writer.Bytes(context.Connection.RemoteIpAddress?.GetAddressBytes());
         writer.Number(context.Connection.RemotePort);
+        request.Headers[RawPathHeader] = context.RawPath() is var raw && raw.Contains("%25", StringComparison.Ordinal) ? raw : null;
         return WriteHeaders(writer, request.Headers);
     }
 
@@ -59,6 +64,7 @@ internal static class RelayedHead
         context.Connection.RemoteIpAddress = reader.Bytes() is { IsEmpty: false } address ? new IPAddress(address.Span) : null;
         context.Connection.RemotePort = (int)reader.Number();
         ReadHeaders(ref reader, (name, value) => request.Headers.Append(name, value));
+        request.RawTarget = request.Headers[RawPathHeader].ToString();
         return call;
     }
 

@@ -67,6 +67,31 @@ public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<Spa
         Assert.True((await Assert.ThrowsAsync<CallFailedException>(() => GetAsync(outdated))).IsSpaceReplaced);
     }
 
+    [Theory]
+    [InlineData("held")]
+    [InlineData("relayed")]
+    public async Task An_ID_keeps_its_encoded_slash_in_a_request_and_in_a_batched_call(string way)
+    {
+        await cluster.Client.Spaces.CreateAsync("mapped");
+        var space = await cluster.FindAsync("mapped");
+        var node = way == "held" ? cluster.With(space) : cluster.Without(space);
+        using var own = node.Node.CreateClient(ServedNode.Patience);
+        await own.InSpace("mapped").Keys.GetAsync("the node knows the space");
+        using var http = new HttpClient { BaseAddress = Endpoints.ToUri(node.Client) };
+        http.DefaultRequestHeaders.Add(SpaceHeader.Name, "mapped");
+        using var streamed = new StreamedEndpoint(node.Client);
+        var calls = streamed.Calls.InSpace("mapped", null, null);
+
+        foreach (var id in new[] { $"{way}%2F1", $"{way}/1" })
+        {
+            var path = $"/v1/workflows/{Uri.EscapeDataString(id)}";
+            using var started = await http.PostAsJsonAsync($"{path}/start-or-signal", new { name = "flow", @event = "go" });
+            started.EnsureSuccessStatusCode();
+
+            Assert.Equal(id, (await calls.SendAsync(new(HttpMethod.Get, path), default)).GetProperty("id").GetString());
+        }
+    }
+
     [Fact]
     public async Task A_stream_ends_as_unavailable_when_its_spaces_replica_stops()
     {

@@ -159,16 +159,16 @@ public sealed class TimelineTests
     }
 
     [Theory]
-    [InlineData("x/y", true)]
-    [InlineData("x%2Fy", false)]
-    public async Task A_workflow_has_no_button_that_would_act_on_another(string id, bool hasButton)
+    [InlineData("x/y")]
+    [InlineData("x%2Fy")]
+    public async Task A_workflow_has_its_buttons_whatever_its_ID_holds(string id)
     {
         _rig.Start(id);
         _rig.Turn(id, Activity(0));
         _rig.Finish(id, 0, Failure());
         _rig.Turn(id, Failed("Broken", "it broke"));
 
-        Assert.Equal(hasButton, (await ItemOfAsync(id)).Repairs is not null);
+        Assert.NotNull((await ItemOfAsync(id)).Repairs);
     }
 
     [Fact]
