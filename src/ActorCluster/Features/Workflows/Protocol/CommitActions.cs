@@ -59,6 +59,11 @@ internal sealed class CommitActions(
                 batches = WithHeaders(batches, new(headers, passOn: []));
             }
 
+            if (Core.TraceContext.Parse(action.Trace?.Parent, action.Trace?.State) is { } trace)
+            {
+                batches = [.. batches.Select(batch => batch with { Trace = batch.Trace ?? trace })];
+            }
+
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
