@@ -18,6 +18,9 @@ internal sealed class SchedulePlanner(StoredSchedule schedule, Func<long, long?>
     /// <summary>An occurrence that is at most this late fires under every policy. That covers a failover.</summary>
     public const long GraceMs = 60_000;
 
+    /// <summary>A run hangs if it is this old, and has cost <see cref="SkipsOfProblem"/> occurrences. A few skips are routine.</summary>
+    private const long HangsAfterMs = 3_600_000;
+    private const int SkipsOfProblem = 3;
     private const long ShortestHoldMs = 1000;
     private const long LongestHoldMs = 30_000;
     private const int MaxMissedInOneStep = 100_000;
@@ -41,7 +44,7 @@ internal sealed class SchedulePlanner(StoredSchedule schedule, Func<long, long?>
 
         return Missed(first) is { } missed ? Settle(missed) : (isRunning, schedule.Spec.Overlap) switch
         {
-            (true, OverlapPolicy.Skip) => Settle(new(RunOutcome.Skipped, first, $"'{schedule.LastRunId}' has not ended")),
+            (true, OverlapPolicy.Skip) => Skip(first),
             (true, OverlapPolicy.Wait) => Hold(schedule, nowUnixMs, first, ""),
             _ => Settle(new(RunOutcome.Started, first, $"{schedule.Name}:{Format(first, "yyyyMMdd'T'HHmmss.FFF'Z'")}")),
         };
@@ -51,6 +54,16 @@ internal sealed class SchedulePlanner(StoredSchedule schedule, Func<long, long?>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString(format, CultureInfo.InvariantCulture);
 
     private AdvanceSchedule Settle(RunRecord run) => new(schedule.Name, schedule.Stamp, nextAfter(run.ScheduledUnixMs) ?? 0, run);
+
+    private AdvanceSchedule Skip(long occurrence)
+    {
+        var reason = $"'{schedule.LastRunId}' has not ended";
+        var sinceRun = schedule.Recent.TakeWhile(each => !each.HasFired);
+        var skips = 1 + sinceRun.Where(each => each.Outcome == RunOutcome.Skipped).Sum(each => each.Count);
+        var ageMs = occurrence - (schedule.Recent.FirstOrDefault(each => each.HasFired)?.ScheduledUnixMs ?? 0);
+        var problem = skips >= SkipsOfProblem && ageMs >= HangsAfterMs ? $"its run {reason}, so each occurrence is skipped" : "";
+        return Settle(new(RunOutcome.Skipped, occurrence, reason)) with { Problem = problem };
+    }
 
     /// <summary>The occurrences from the first one on that the policy drops; null if the first one fires.</summary>
     private RunRecord? Missed(long first)

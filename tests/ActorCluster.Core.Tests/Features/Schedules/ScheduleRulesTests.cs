@@ -17,6 +17,7 @@ public sealed class ScheduleRulesTests
     private static readonly ScheduleSpec Hourly = new(new("", EveryMs: Hour), new(ActionKind.Saga, "report", "{}"));
 
     private ReplicatedState _state = new();
+    private long _everyMs = Hour;
 
     private StoredSchedule Stored => ((FoundSchedules)_state.Ask(new ScheduleQuery("s")).Result!).Schedules.Single();
 
@@ -51,6 +52,26 @@ public sealed class ScheduleRulesTests
         RunAt(11 * Hour, isRunning: true);
         RunAt(12 * Hour, isRunning: true);
         Assert.Equal("Started 10, Skipped 12 x2", History);
+    }
+
+    [Theory]
+    [InlineData(Hour, 3)]
+    [InlineData(Minute, 60)]
+    public void A_run_that_costs_three_occurrences_and_an_hour_is_a_problem_until_the_next_run(long everyMs, int skips)
+    {
+        _everyMs = everyMs;
+        Put(Hourly with { Overlap = OverlapPolicy.Skip });
+        RunAt(((Created / everyMs) + 1) * everyMs);
+        for (var skip = 0; skip < skips; skip++)
+        {
+            Assert.Equal(ScheduleState.Active, Stored.State);
+            RunAt(Stored.DueUnixMs, isRunning: true);
+        }
+
+        Assert.Equal(ScheduleState.Failing, Stored.State);
+        Assert.Contains($"'{Stored.LastRunId}' has not ended", Stored.Problem);
+        RunAt(Stored.DueUnixMs);
+        Assert.Equal((ScheduleState.Active, 2), (Stored.State, Stored.Runs));
     }
 
     [Theory]
@@ -198,7 +219,7 @@ public sealed class ScheduleRulesTests
         Assert.Null(Apply(nowUnixMs, new PutSchedule("s", spec, "")).Rejection);
 
     private AdvanceSchedule Plan(long nowUnixMs, bool isRunning = false) =>
-        new SchedulePlanner(Stored, after => ((after / Hour) + 1) * Hour, nowUnixMs).Plan(isRunning);
+        new SchedulePlanner(Stored, after => ((after / _everyMs) + 1) * _everyMs, nowUnixMs).Plan(isRunning);
 
     private void RunAt(long nowUnixMs, bool isRunning = false)
     {
