@@ -7,6 +7,7 @@ internal static class WorkerProtocol
     public const string ReportWork = nameof(ReportWork);
     public const string CompleteWork = nameof(CompleteWork);
     public const int MaxCompletions = 256;
+    public const int MaxStalls = 100;
 
     /// <summary>The header of <c>GetWorkItems</c> that asks for notes, and the property of a turn that holds its note.</summary>
     public const string TurnNote = "actorcluster-turn-note";

@@ -98,4 +98,5 @@ internal static class LogKind
 
     // Format 11
     public const int AgreeOnDeclaredOutcomes = 2100;
+    public const int ReportStall = 2120;
 }

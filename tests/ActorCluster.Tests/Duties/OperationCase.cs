@@ -183,6 +183,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ConnectWithLimits([], new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits }))),
         new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits, Defaults = 10 }))),
         new(Nothing, Of(new ConnectWithBreakers([], new([], new(9, "n9") { Limits = new(1, 1, 1, 1, 1, 1) })))),
+        new(Nothing, Of(new ReportStall("none", "e", 0, "why"))),
         new(Nothing, Of(new MoveCircuit(9, "step", 0, CircuitStage.Open))),
         new(Nothing, Of(new ExpireClaims([new(Token, 0)]))),
         new(Nothing, Of(new StopWorker(9, HasStopped: false))),

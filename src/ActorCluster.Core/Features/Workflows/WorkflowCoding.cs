@@ -63,6 +63,7 @@ internal static class WorkflowCoding
         About<DismissFailure>(dismiss => (dismiss.Id, dismiss.Reason, false), (id, reason, _) => new(id, reason)),
         Codec.Of<ConnectWithBreakers>(ConnectWithBreakers.Write, ConnectWithBreakers.Read),
         Codec.Of<MoveCircuit>(MoveCircuit.Write, MoveCircuit.Read),
+        Codec.Of<ReportStall>(ReportStall.Write, ReportStall.Read),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -76,6 +77,7 @@ internal static class WorkflowCoding
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
         CancelWorkflow { IsInCommit: true } => LogKind.CancelInCommit,
         DismissFailure or GuardedChange { Guarded: DismissFailure } => LogKind.DismissFailure,
+        ReportStall => LogKind.ReportStall,
         _ => LogKind.Workflow,
     };
 

@@ -73,6 +73,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>A workflow's history does not name the condition of a commit's conflict.</summary>
     public bool OmitsFailedConditions => agreedFormat < LogFormat.DeclaredOutcomes;
 
+    /// <summary>Neither a result that a cancel keeps from being recorded, nor a failed child of a completed parent, is a problem.</summary>
+    public bool OverlooksLostWork => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

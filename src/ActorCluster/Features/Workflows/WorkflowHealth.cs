@@ -91,8 +91,8 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
 
         if (ages.Stalled > 0)
         {
-            var stalled = PlainText.Count(ages.Stalled, "workflow instance awaits", "workflow instances await");
-            yield return Listed($"{stalled} a task that is not durable, and cannot go on without a fix", WaitProblem.Stalled);
+            var stalled = PlainText.Count(ages.Stalled, "workflow instance is", "workflow instances are");
+            yield return Listed($"{stalled} stalled by a mistake in the code, such as a task that is not durable", WaitProblem.Stalled);
         }
 
         if (ages.Failed > 0)

@@ -25,6 +25,7 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerLimits, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerDefaults, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerBreakers, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.ReportStall, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -57,7 +58,7 @@ internal sealed class WorkflowKinds : IOperationSet
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         ConnectWithLimits connect => CostOf(new ConnectWorker(connect.Worker)),
         ConnectWithBreakers connect => CostOf(connect.Connect),
-        AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows or MoveCircuit => StoresNothing,
+        AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows or MoveCircuit or ReportStall => StoresNothing,
         RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker or ExpireClaims => StoresNothing,
         PurgeWorkflow => FreesSpace,
         _ => throw Undeclared(operation),

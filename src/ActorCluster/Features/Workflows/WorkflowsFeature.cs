@@ -69,7 +69,7 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     private static InstanceEndpoint InstancesOf(Replica replica) => new(replica.WorkflowService, replica.Gate);
 
-    private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica));
+    private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica), replica.Formats);
 
     private static ResponseEndpoint ResponsesOf(Replica replica)
     {

@@ -69,7 +69,7 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         var (operation, _) => operation,
     };
 
-    /// <summary>The same, with breakers, their nodes' decisions and fallbacks.</summary>
+    /// <summary>The same, with breakers, their nodes' decisions, fallbacks and reported stalls.</summary>
     public WorkflowOperation NextWithBreakers()
     {
         var circuits = rig.Ask<CircuitList>(new CircuitsQuery("n1")).Circuits;
@@ -77,6 +77,7 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         return (NextWithFlowControl(), _rng.Between(0, 11)) switch
         {
             (_, 0) when circuit is not null => new MoveCircuit(circuit.Worker, "step", circuit.Since, (CircuitStage)_rng.Between(0, 2)),
+            (_, 1) when _seen is [var item, ..] => new ReportStall(item.Id, item.ExecutionId, rig.NowUnixMs, "it has thrown"),
             (ConnectWorker connect, > 1) => new ConnectWithBreakers([new("step", "b", 300, 1, 1, 1)], new([], connect.Worker)),
             (CompleteWork { Kind: WorkKind.Turn } turn, > 6) => turn with { Events = [.. turn.Events.Select(WithFallback)] },
             var (operation, _) => operation,

@@ -14,6 +14,9 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
     private const long MaxPauseForUntriedMs = 5000;
     private const long MaxPauseMs = 3_600_000;
 
+    /// <summary>A flagged turn waits for an event or a new worker, and not for time.</summary>
+    private const long FlagPauseMs = 3650 * 86_400_000L;
+
     /// <summary>Bounds the time for which one entry holds up the others.</summary>
     private const int WakesPerEntry = 1000;
 
@@ -27,19 +30,7 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
     public void Block(WorkItem lease, string error, bool isStalled = false)
     {
         var now = context.NowUnixMs;
-        var wasStalled = IsStalled(context.Store, lease);
-        if (!lease.IsBlocked || wasStalled != isStalled)
-        {
-            context.Store.Put(WorkflowTables.Blocked, lease.Key.Encode(), isStalled ? [1] : []);
-            totals.Stalled += (isStalled ? 1 : 0) - (wasStalled ? 1 : 0);
-        }
-
-        if (!lease.IsBlocked)
-        {
-            totals.WakeBlockedFrom = totals.Blocked++ == 0 ? null : totals.WakeBlockedFrom;
-            work.ParkingChanged(lease.Key.Id);
-        }
-
+        Count(lease, isStalled);
         var turn = lease with
         {
             Cause = WorkCause.ChangedCode,
@@ -59,6 +50,23 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
         var triesNextWorker = hasUntried && !lease.DroppedFrom.Contains(lease.Worker);
         var pauseMs = Math.Clamp((now - turn.BlockedSinceUnixMs) / 4, MinPauseMs, hasUntried ? MaxPauseForUntriedMs : MaxPauseMs);
         work.Delay(turn, now + (triesNextWorker ? NextWorkerPauseMs : pauseMs));
+    }
+
+    /// <summary>
+    /// Shows an instance as stalled without holding it up. The turn has no events. It runs when one arrives or a worker connects, which may
+    /// have the fix, and its end removes the problem.
+    /// </summary>
+    public void Flag(WorkItem turn, string cause)
+    {
+        Count(turn, isStalled: true);
+        var flagged = turn with
+        {
+            Cause = WorkCause.ChangedCode,
+            LastError = cause,
+            BlockedSinceUnixMs = Math.Max(1, context.NowUnixMs),
+            DroppedFrom = [.. work.Serving(QueueName.Of(turn)).Select(each => each.Worker.Id).Order()],
+        };
+        work.Delay(flagged, context.NowUnixMs + FlagPauseMs);
     }
 
     /// <summary>Begins to offer the blocked turns to a worker that has connected.</summary>
@@ -91,6 +99,22 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
         }
 
         return keys.Count;
+    }
+
+    private void Count(WorkItem turn, bool isStalled)
+    {
+        var wasStalled = IsStalled(context.Store, turn);
+        if (!turn.IsBlocked || wasStalled != isStalled)
+        {
+            context.Store.Put(WorkflowTables.Blocked, turn.Key.Encode(), isStalled ? [1] : []);
+            totals.Stalled += (isStalled ? 1 : 0) - (wasStalled ? 1 : 0);
+        }
+
+        if (!turn.IsBlocked)
+        {
+            totals.WakeBlockedFrom = totals.Blocked++ == 0 ? null : totals.WakeBlockedFrom;
+            work.ParkingChanged(turn.Key.Id);
+        }
     }
 
     private bool HasUntriedWorker(WorkItem turn) =>

@@ -196,6 +196,9 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
 
     public bool IsBlocked => BlockedSinceUnixMs != 0;
 
+    /// <summary>Whether it is blocked only by <see cref="BlockedTurns.Flag"/>. No response to it has been dropped.</summary>
+    public bool IsFlagged => IsBlocked && Drops == 0;
+
     /// <summary>The number of the current or next attempt, from 1.</summary>
     public int Attempt => (int)Losses + 1;
 

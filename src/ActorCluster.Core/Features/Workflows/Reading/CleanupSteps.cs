@@ -16,6 +16,9 @@ internal sealed class CleanupSteps
     private readonly List<string> _refused = [];
     private readonly List<Step> _taken = [];
 
+    /// <summary>The steps that have succeeded before the cancel's notice, in the order of their calls.</summary>
+    private readonly List<Step> _done = [];
+
     public CleanupSteps(IStoreReader rows, Instance instance)
     {
         _rows = rows;
@@ -51,6 +54,10 @@ internal sealed class CleanupSteps
             {
                 _interrupted.Add(paused);
             }
+            else if (cancel >= 0 && HasEffect(action) && step is { IsCompensation: false, Result: { } result } && IsSuccess(result))
+            {
+                _done.Add(step);
+            }
         }
 
         _taken.RemoveAll(step => step.IsRetried);
@@ -81,6 +88,22 @@ internal sealed class CleanupSteps
         var own = _interrupted.Where(step => step.HasCompleted(late) || step is { Action.Kind: Kind.EntityCalled, Result: null });
         return [.. own.Select(step => NameOf(step.Action)), .. late.Values.Where(text => text != "").Order(StringComparer.Ordinal)];
     }
+
+    /// <summary>
+    /// Names the work that has succeeded before the cancel, but whose result the code could no longer use: it was still unread, or a commit
+    /// is interrupted and no other has succeeded since.
+    /// </summary>
+    public List<string> Unrecorded()
+    {
+        var late = LateResults.Of(_rows, _instance);
+        var lastCommit = _done.FindLastIndex(step => step.IsCommit);
+        var losesCommit = _interrupted.Exists(step => step.IsCommit);
+        var lost = _done.Where((step, index) =>
+            !step.IsCommit && ((losesCommit && index > lastCommit) || late.ContainsKey(LateResults.KeyOfUnread(step.Result!))));
+        return [.. lost.Select(step => NameOf(step.Action))];
+    }
+
+    public static bool IsSuccess(WorkflowEvent item) => item.Kind is Kind.ActivityCompleted or Kind.ChildCompleted or Kind.EntityCompleted;
 
     /// <summary>One sentence for each step.</summary>
     public List<string> Describe()
@@ -158,6 +181,8 @@ internal sealed class CleanupSteps
         public bool IsRetried { get; set; }
 
         public bool IsCompensation => Action.Tag(WorkflowTags.Undoes) != "";
+
+        public bool IsCommit => Action is { Kind: Kind.ActivityScheduled, Name: WorkflowNames.Commit };
 
         public bool IsMarkedCleanup => Action.Tag(WorkflowTags.Undoes) == WorkflowTags.Cleanup;
 

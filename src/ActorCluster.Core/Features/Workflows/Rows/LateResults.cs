@@ -16,6 +16,9 @@ internal static class LateResults
 
     public static string KeyOfTask(int taskId) => $"{taskId}";
 
+    /// <summary>For a result that the code had not read when the cancel came.</summary>
+    public static string KeyOfUnread(WorkflowEvent step) => $"unread {step.RequestId ?? $"{step.TaskId}"}";
+
     public static string KeyOfChild(Instance child) => $"child {child.Parent!.TaskId}";
 
     public static void Add(IStore store, Instance instance, string key, string text = "")

@@ -109,6 +109,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
                 continue;
             }
 
+            new UncleanCancels(workflows).NoteUnread(instance);
             if (instance.GetsCancelNotice)
             {
                 var notice = workflows.NewEvent(WorkflowEventKind.EventRaised) with { Name = WorkflowNames.Canceling };

@@ -46,6 +46,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         && workflows.Instances.Find(activity.Key.Id) is { } instance
         && MayFollow(activity, instance, workflows.Work.FindWorker(attempt.Worker)!)
         && HistoryMark.Of(instance) == History
+        && workflows.Work.Find(WorkKey.TurnOf(instance.Id)) is not { IsFlagged: true }
         && AtUnixMs >= Math.Max(instance.UpdatedUnixMs, workflows.NowUnixMs - MaxAgeMs) && AtUnixMs <= workflows.NowUnixMs
         && ChangedCode.ErrorIn(Response, instance, workflows.Store) is null;
 

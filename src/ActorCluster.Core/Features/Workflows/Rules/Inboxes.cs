@@ -72,8 +72,9 @@ internal sealed class Inboxes(WorkflowStore workflows)
         var dueUnixMs = Math.Max(instance.HasHadTurn ? 0 : instance.StartAtUnixMs, now + PauseMsOf(instance));
         var known = workflows.Work.Find(key);
         var turn = known ?? TurnOf(instance);
-        var isPaced = known is { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false, Cause: not WorkCause.AwaitsStep };
-        if (dueUnixMs <= now && (known is null || isPaced))
+        var isIdle = known is { State: WorkState.Delayed, Losses: 0, Abandons: 0, Cause: not WorkCause.AwaitsStep };
+        var isPaced = isIdle && !turn.IsBlocked;
+        if ((isIdle && turn.IsFlagged) || (dueUnixMs <= now && (known is null || isPaced)))
         {
             workflows.Work.Offer(turn);
         }

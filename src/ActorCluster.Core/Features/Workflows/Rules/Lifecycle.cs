@@ -55,6 +55,7 @@ internal class Lifecycle(WorkflowStore workflows)
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
         var carried = InOrderOfArrival(instance, handedBack, unread);
         var start = workflows.Store.Payload(instance.Id, PayloadSlot.Start)!;
+        ChildFailures.List(workflows, instance);
         ReleaseLocks(instance);
         RemoveWaits(instance);
         workflows.Inboxes.CancelTurn(instance);
@@ -92,6 +93,11 @@ internal class Lifecycle(WorkflowStore workflows)
         {
             instance.HoldsSlot = false;
             workflows.Work.Limits.Release(WorkKind.Turn, instance.Name, instance.Flow.Key);
+        }
+
+        if (end.Status == WorkflowStatus.Completed)
+        {
+            ChildFailures.List(workflows, instance);
         }
 
         if (end.Status != WorkflowStatus.Failed)

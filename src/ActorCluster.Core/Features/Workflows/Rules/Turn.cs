@@ -19,7 +19,13 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
-        if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response)))
+        if (lease is { IsFlagged: true, Messages: 0 } && refusal is null && new TurnResponse(response, 0) is { Actions: [], End: null })
+        {
+            // This worker reports the stall again unless it has the fix. The history needs no turn for either.
+            workflows.Work.Remove(lease);
+            workflows.Inboxes.Wake(instance);
+        }
+        else if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response)))
         {
             RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
         }

@@ -8,11 +8,26 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// completed during the cancel with no cleanup after it. A canceled parent may clean up for its child, so the child passes such work up.
 /// <code>
 /// charge begins, cancel, charge ends, no cleanup: a problem        the same in a child, and its parent refunds: none
+/// charge ends, cancel, its next step or its commit is refused, no cleanup: a problem too
 /// </code>
 /// </summary>
 internal sealed class UncleanCancels(WorkflowStore workflows)
 {
     private const int MaxNamed = 5;
+
+    /// <summary>Remembers the successes that the code will read only after the cancel has come, when it can take no further step.</summary>
+    public void NoteUnread(Instance instance)
+    {
+        if (instance.Defaults == 0 || workflows.Context.Earlier.OverlooksLostWork)
+        {
+            return;
+        }
+
+        foreach (var result in instance.Inbox.Peek(workflows.Store).Where(CleanupSteps.IsSuccess).ToList())
+        {
+            LateResults.Add(workflows.Store, instance, LateResults.KeyOfUnread(result));
+        }
+    }
 
     /// <summary>Lists the problems of an instance that is about to end.</summary>
     public void BeforeEnd(Instance instance)
@@ -31,7 +46,9 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
 
         if (!steps.HasTakenAny)
         {
-            Report(instance, steps.CompletedDuringCancel());
+            var unrecorded = workflows.Context.Earlier.OverlooksLostWork ? [] : steps.Unrecorded();
+            Report(instance, steps.CompletedDuringCancel(), "during the cancel");
+            Report(instance, unrecorded, "just before the cancel has refused the next step");
         }
     }
 
@@ -40,11 +57,11 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
     {
         if (instance.Defaults > 0 && instance.Status.IsEnded() && !new CleanupSteps(workflows.Store, instance).HasTakenAny)
         {
-            Report(instance, [$"activity '{activity}'"]);
+            Report(instance, [$"activity '{activity}'"], "during the cancel");
         }
     }
 
-    private void Report(Instance instance, List<string> completed)
+    private void Report(Instance instance, List<string> completed, string when)
     {
         if (completed.Count == 0)
         {
@@ -59,6 +76,6 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
             return;
         }
 
-        workflows.CancelOutcome.ListProblem(instance, $"{work} has completed during the cancel, and no cleanup ran after it");
+        workflows.CancelOutcome.ListProblem(instance, $"{work} has completed {when}, and no cleanup ran after it");
     }
 }

@@ -1,5 +1,7 @@
+using ActorCluster.Admission;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using Google.Protobuf;
@@ -7,7 +9,7 @@ using Google.Protobuf;
 namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation, graceful stops and batches of responses.</summary>
-internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses)
+internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses, FormatGate formats)
 {
     /// <summary>Each completion is a command of its own, so a stale one does not affect the others.</summary>
     public async ValueTask<IMessage?> CompleteWork(UnaryRequest message, UnaryCall call)
@@ -37,7 +39,8 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         var cancellation = call.RequestAborted;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
         running.ForEach(service.NoteCall);
-        if (OperationsOf(report, running) is [_, ..] operations)
+        List<WorkflowOperation> operations = [.. OperationsOf(report, running), .. StallsOf(report)];
+        if (operations.Count > 0)
         {
             (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();
         }
@@ -62,6 +65,15 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         {
             return new() { Code = (int)refusal.Code, Message = cause.Message };
         }
+    }
+
+    /// <summary>No user has asked for these, so they must not make the members agree on a format.</summary>
+    private IEnumerable<ReportStall> StallsOf(WorkReport report)
+    {
+        var stalls = formats.HasAgreedOn(LogFormat.ThatAdded(LogKind.ReportStall)) ? report.Stalls : [];
+        return stalls.Take(WorkerProtocol.MaxStalls)
+            .Where(stall => WorkflowNames.CheckId(stall.InstanceId) is null && stall.ExecutionId.Length <= WorkflowNames.MaxLength)
+            .Select(stall => new ReportStall(stall.InstanceId, stall.ExecutionId, stall.TurnUnixMs, ReportStall.Shorten(stall.Cause)));
     }
 
     private static List<WorkflowOperation> OperationsOf(WorkReport report, List<WorkToken> running)
