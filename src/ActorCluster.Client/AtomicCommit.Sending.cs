@@ -11,6 +11,11 @@ namespace ActorCluster.Client;
 /// <content>What a client, a consumer or a worker does with a commit when it sends it.</content>
 public sealed partial class AtomicCommit
 {
+    private List<DeclaredValue>? _declared;
+
+    /// <summary>Notes the value of a typed start or signal, for <see cref="RequireChecked"/>.</summary>
+    internal void Declare(DeclaredValue value) => (_declared ??= []).Add(value);
+
     /// <summary>The headers that the commit gets when it is sent; null for none.</summary>
     /// <param name="calls">The client that sends it.</param>
     /// <param name="cause">The headers of the event that it acknowledges; null for none.</param>
@@ -43,6 +48,7 @@ public sealed partial class AtomicCommit
     /// <exception cref="InvalidOperationException">The client refuses unchecked appends, and the commit has one.</exception>
     internal void RequireChecked(ClusterCalls calls)
     {
+        _declared?.ForEach(value => calls.State.Get<DeclaredTypes>().Check(value, calls.Values));
         var guard = AppendGuard.Of(calls);
         guard.Check(_batches);
         if (_loadedTwice is var (topic, key))

@@ -7,6 +7,7 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Instances;
@@ -66,6 +67,7 @@ public static class WorkflowServices
         }
 
         WorkerTasks.AddTo(services);
+        services.TryAddSingleton<WorkerValues>();
         services.TryAddSingleton<FailureLog>();
         services.TryAddSingleton<ResponseReview>();
         services.TryAddSingleton<HeldWork>();
@@ -187,6 +189,11 @@ public static class WorkflowServices
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
         services.TryAddSingleton<ClusterChannel>();
+        services.TryAddSingleton(host => new DeclaredTypes
+        {
+            Refuses = NewDefaults.Of(host).RefusesLossyTypedValues,
+            Log = host.GetService<ILoggerFactory>()?.CreateLogger(FailureLog.Category),
+        });
         services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();
         client.BuildTarget = typeof(ScopedTaskClient);
@@ -221,7 +228,10 @@ public static class WorkflowServices
         }
 
         var headers = services.GetRequiredService<ClusterChannel>().Calls is { } calls ? EventHeaders.Of(calls) : null;
-        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>()));
+        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>())
+        {
+            IssuesTickets = services.GetRequiredService<WorkerTasks>().AreWrapped,
+        });
         return true;
     }
 

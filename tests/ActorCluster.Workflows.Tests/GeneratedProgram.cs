@@ -11,7 +11,8 @@ internal sealed class GeneratedProgram(int seed)
 
     private delegate Task<string> Part(TaskOrchestrationContext context);
 
-    public static Task<string> RunAsync(TaskOrchestrationContext context, int seed) => new GeneratedProgram(seed).Sequence(depth: 3)(context);
+    public static Task<string> RunAsync(TaskOrchestrationContext context, int seed) =>
+        new GeneratedProgram(seed).Sequence(depth: 3)(context);
 
     private static async Task<string> NameAsync(string name, Task step)
     {

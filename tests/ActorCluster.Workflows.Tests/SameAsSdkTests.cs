@@ -35,7 +35,7 @@ public sealed class SameAsSdkTests
             services.AddSingleton(host => new ClusterChannel(host, ours, Values)).CopyMessages().AddWorkflows(Register));
         HashSet<string> seenTags = [];
 
-        foreach (var seed in Enumerable.Range(1, Tier.Pick(200, 5000)))
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(200, 5000)))
         {
             var history = new ScriptedHistory(seed);
             for (var turn = 0; turn < MaxTurns && history.NextTurn() is { } request; turn++)

@@ -7,6 +7,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -85,6 +86,8 @@ public static class ActorClusterClientServices
             if ((cluster as ActorClusterClient)?.Calls.State is { } state)
             {
                 state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+                state.Get<DeclaredTypes>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+                state.Get<DeclaredTypes>().Refuses = NewDefaults.Of(provider).RefusesLossyTypedValues;
                 var cache = state.Get<AggregateCache>();
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
                 HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);

@@ -40,6 +40,9 @@ public sealed class ScheduleTarget
     /// <summary>The event's key; null for none.</summary>
     public string? EventKey { get; private init; }
 
+    /// <summary>The input of a workflow that is named by its class; without a value otherwise.</summary>
+    internal DeclaredValue Declared { get; set; }
+
     /// <summary>Starts a workflow. The instance's ID is the schedule's name, a colon and the occurrence's time.</summary>
     public static ScheduleTarget Workflow(string name, object? input = null, string? version = null) =>
         new(ScheduleTargetKind.Workflow, name, input) { Version = version };

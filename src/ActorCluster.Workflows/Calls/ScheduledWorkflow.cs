@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -15,6 +16,8 @@ public static class ScheduledWorkflow
         this ITaskHandle<ScheduleTargetKind, TaskOrchestrator<TInput, TOutput>> workflow, TInput input)
     {
         ArgumentNullException.ThrowIfNull(workflow);
-        return ScheduleTarget.Workflow(workflow.Name.Name, input, workflow.Version);
+        var target = ScheduleTarget.Workflow(workflow.Name.Name, input, workflow.Version);
+        target.Declared = DeclaredValue.Of(input);
+        return target;
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Workflows.Calls;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 
@@ -27,7 +28,7 @@ public static class SignalExtensions
     public static void SendEvent<T>(this TaskOrchestrationContext context, string instanceId, WorkflowSignal<T> signal, T value)
     {
         ArgumentNullException.ThrowIfNull(context);
-        context.SendEvent(instanceId, NameOf(signal), value!);
+        context.SendEvent(instanceId, NameOf(signal), TypedValues.InTurn(value)!);
     }
 
     /// <summary>Sends the signal to an instance that exists and has not ended.</summary>
@@ -35,14 +36,14 @@ public static class SignalExtensions
         this DurableTaskClient client, string instanceId, WorkflowSignal<T> signal, T value, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.RaiseEventAsync(instanceId, NameOf(signal), value, cancellation);
+        return client.RaiseEventAsync(instanceId, NameOf(signal), TypedValues.In(client, value), cancellation);
     }
 
     /// <summary>As <see cref="AtomicCommit.RaiseEvent"/>. Returns the commit.</summary>
     public static AtomicCommit RaiseEvent<T>(this AtomicCommit commit, string instanceId, WorkflowSignal<T> signal, T value)
     {
         ArgumentNullException.ThrowIfNull(commit);
-        return commit.RaiseEvent(instanceId, NameOf(signal), value);
+        return commit.RaiseEvent(instanceId, NameOf(signal), TypedValues.In(commit, value));
     }
 
     private static string NameOf<T>(WorkflowSignal<T> signal)

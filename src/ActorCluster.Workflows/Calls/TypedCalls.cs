@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Workflows.Calls;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 
@@ -32,7 +33,7 @@ public static class TypedCalls
         this ITaskHandle<TaskOrchestrationContext, TaskActivity<TInput, TOutput>> activity, TInput input, TaskOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(activity);
-        return activity.Caller.CallActivityAsync<TOutput>(activity.Name, input, WithVersion(options, activity.Version));
+        return activity.Caller.CallActivityAsync<TOutput>(activity.Name, TypedValues.InTurn(input), WithVersion(options, activity.Version));
     }
 
     /// <summary>Runs the workflow as a child, and returns its result. <see cref="SubOrchestrationOptions"/> can give it an ID.</summary>
@@ -41,7 +42,7 @@ public static class TypedCalls
         this ITaskHandle<TaskOrchestrationContext, TaskOrchestrator<TInput, TOutput>> child, TInput input, TaskOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(child);
-        return child.Caller.CallSubOrchestratorAsync<TOutput>(child.Name, input, WithVersion(options, child.Version));
+        return child.Caller.CallSubOrchestratorAsync<TOutput>(child.Name, TypedValues.InTurn(input), WithVersion(options, child.Version));
     }
 
     /// <summary>Starts an instance, and returns its ID.</summary>
@@ -55,7 +56,7 @@ public static class TypedCalls
     {
         ArgumentNullException.ThrowIfNull(workflow);
         return workflow.Caller.ScheduleNewOrchestrationInstanceAsync(
-            workflow.Name, input, WithVersion(options, workflow.Version), cancellation);
+            workflow.Name, TypedValues.In(workflow.Caller, input), WithVersion(options, workflow.Version), cancellation);
     }
 
     /// <summary>As <see cref="WorkflowClientExtensions.StartOrSignalAsync"/>. Returns whether the call has started the instance.</summary>
@@ -66,7 +67,9 @@ public static class TypedCalls
         ArgumentNullException.ThrowIfNull(workflow);
         ArgumentNullException.ThrowIfNull(signal);
         var options = WithVersion(default(StartOrchestrationOptions), workflow.Version);
-        return workflow.Caller.StartOrSignalAsync(workflow.Name, instanceId, signal.Name, value, input, options, cancellation);
+        var client = workflow.Caller;
+        return client.StartOrSignalAsync(
+            workflow.Name, instanceId, signal.Name, TypedValues.In(client, value), TypedValues.In(client, input), options, cancellation);
     }
 
     /// <summary>As <see cref="AtomicCommit.StartWorkflow(string, object?, string?, string?)"/>. Returns the commit.</summary>
@@ -74,7 +77,7 @@ public static class TypedCalls
         this ITaskHandle<AtomicCommit, TaskOrchestrator<TInput, TOutput>> workflow, TInput input, string? id = null)
     {
         ArgumentNullException.ThrowIfNull(workflow);
-        return workflow.Caller.StartWorkflow(workflow.Name.Name, input, id, workflow.Version);
+        return workflow.Caller.StartWorkflow(workflow.Name.Name, TypedValues.In(workflow.Caller, input), id, workflow.Version);
     }
 
     /// <summary>A class that declares a version is called in that version, unless the options name another.</summary>

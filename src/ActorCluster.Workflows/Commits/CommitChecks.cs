@@ -50,7 +50,7 @@ internal static class CommitChecks
                 commit.RequireChecked(calls);
             }
         }
-        catch (InvalidOperationException refused)
+        catch (Exception refused) when (refused is InvalidOperationException or JsonException)
         {
             return refused.Message;
         }

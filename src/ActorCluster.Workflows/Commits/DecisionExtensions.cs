@@ -1,6 +1,9 @@
+using System.Security.Cryptography;
+using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Workflows.Commits;
+using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -46,10 +49,10 @@ public static class DecisionExtensions
         var key = id as string ?? StreamKey.Of(id);
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
 
-        // Replays compare the name. A topic outlasts a renamed class.
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        var name = NameOfUpdate(topic, key);
         return StreamSteps.Of(context).RunInOrderAsync(topic, key, () =>
-            context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false))));
+            context.CommitAsync(name, async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false))));
     }
 
     /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>
@@ -79,4 +82,11 @@ public static class DecisionExtensions
         ArgumentNullException.ThrowIfNull(decide);
         return await new DecisionStep<TResult>(context, $"{WorkflowExtensions.CommitActivity}:{name}", decide).RunAsync();
     }
+
+    /// <summary>
+    /// Replays compare this name. A topic outlasts a renamed class. The key is hashed, because a name is short, ignores case and is logged.
+    /// </summary>
+    private static string NameOfUpdate(string topic, string key) => RunningTurn.Current is { Defaults.ComparesStreamsOfUpdates: true }
+        ? $"update {topic} #{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 4)}"
+        : $"update {topic}";
 }

@@ -159,7 +159,7 @@ internal sealed class TurnDecisions(
     {
         try
         {
-            var written = result is null ? null : turn.Converter!.Serialize(result);
+            var written = result is null ? null : turn.Values!.Converter.Serialize(result);
             if (written?.Length > MaxResultLength)
             {
                 var problem = $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";

@@ -65,6 +65,16 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
+    public void RunsAsPlainSdk(string advice) => LogPlainSdk(_log, advice);
+
+    public void SignalLost(RunningTurn turn, string signal)
+    {
+        if (CountIfDue("signal", NameOf(turn)) is not null)
+        {
+            LogSignalLost(_log, turn.InstanceId, NameOf(turn), signal);
+        }
+    }
+
     private static string NameOf(RunningTurn turn) => turn.Start?.Name ?? "";
 
     /// <summary>Counts one occurrence. Returns how many there were since the last message, or null if the next one must wait.</summary>
@@ -113,6 +123,17 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         LogLevel.Error,
         "Workflow instance {InstanceId} waits for other code, because its step '{Step}' has thrown no declared refusal: {Cause}")]
     private static partial void LogDecisionFailed(ILogger logger, Exception exception, string instanceId, string step, string cause);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Workflow instance {InstanceId} of {Workflow} has completed without ever waiting for its signal '{Signal}'. "
+        + "If a deployment has renamed that signal, running instances still need its old name")]
+    private static partial void LogSignalLost(ILogger logger, string instanceId, string workflow, string signal);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Workflows run as on a worker of the plain SDK: without decisions, checks of commits, heartbeats and interrupted waits. {Advice}")]
+    private static partial void LogPlainSdk(ILogger logger, string advice);
 
     private sealed class Repeats
     {

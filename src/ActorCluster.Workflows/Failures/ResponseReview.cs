@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Worker;
 using Microsoft.Extensions.Options;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -23,7 +24,7 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         }
     }
 
-    public void Review(RunningTurn turn, P.OrchestratorResponse response)
+    public void Review(RunningTurn turn, P.OrchestratorResponse response, LateStalls stalls)
     {
         ReviewFailuresOfCluster(turn);
         var end = response.Actions.Select(action => action.CompleteOrchestration).FirstOrDefault(each => each is not null);
@@ -40,6 +41,21 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
             log.TimerLeft(turn);
         }
 
+#pragma warning disable CS0612 // A later chunk may have the end.
+        var staysOpen = end is null && !response.IsPartial && !turn.IsCanceled;
+#pragma warning restore CS0612
+        if (staysOpen && turn.Thrown?.Exception is { } thrown && !outcomes.Value.Include(thrown))
+        {
+            var failure = $"{thrown.GetType().FullName}: {thrown.Message}";
+            stalls.Add(turn, $"its code has thrown, but the instance fails only when its open steps have ended. {failure}");
+        }
+
+        if (end?.OrchestrationStatus == P.OrchestrationStatus.Completed && turn.Values is not null
+            && FindUnawaitedSignal(turn) is { } signal)
+        {
+            log.SignalLost(turn, signal);
+        }
+
         ReviewEnd(turn, end);
     }
 
@@ -51,6 +67,12 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         log.DecisionFailed(response.InstanceId, step, bug);
         ReplaceWithStall(response, cause);
     }
+
+    /// <summary>An entity's response is an event too, with a GUID as its name.</summary>
+    private static string? FindUnawaitedSignal(RunningTurn turn) => turn.Request.PastEvents.Concat(turn.Request.NewEvents)
+        .Select(each => each.EventRaised?.Name)
+        .FirstOrDefault(name => name is not null && !turn.AwaitedSignals.Contains(name)
+            && !name.StartsWith("actorcluster.", StringComparison.Ordinal) && !Guid.TryParse(name, out _));
 
     /// <summary>The cluster drops this turn, and offers it to each worker that connects.</summary>
     private static void ReplaceWithStall(P.OrchestratorResponse response, string cause)

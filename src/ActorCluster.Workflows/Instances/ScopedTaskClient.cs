@@ -1,7 +1,9 @@
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -87,6 +89,15 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
         _inner.GetOrchestrationHistoryAsync(instanceId, cancellation);
 
     public override ValueTask DisposeAsync() => _inner.DisposeAsync();
+
+    /// <exception cref="System.Text.Json.JsonException">The host's defaults refuse the value.</exception>
+    internal void Check(DeclaredValue value)
+    {
+        if (Options.DataConverter is IOwnConverter { Serializer: { } serializer })
+        {
+            services.GetRequiredService<DeclaredTypes>().Check(value, serializer);
+        }
+    }
 
     /// <summary>Adds the headers that a new instance passes on.</summary>
     internal StartOrchestrationOptions? WithHeaders(StartOrchestrationOptions? options)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Workflows.Values;
+using ActorCluster.Workflows.Worker;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Items;
@@ -13,6 +14,10 @@ internal sealed class HeldWork
     private volatile string _stream = "";
     private volatile bool _isStopping;
     private long _received;
+
+    public HeldWork() => Stalls = new(_items.ContainsKey);
+
+    public LateStalls Stalls { get; }
 
     /// <summary>The token of the stream's last ping; empty while there is no stream.</summary>
     public string Stream { get => _stream; set => _stream = value; }

@@ -2,7 +2,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
-using Microsoft.DurableTask;
+using ActorCluster.Workflows.Values;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Items;
@@ -16,7 +16,7 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
 {
     public static new RunningTurn? Current => HeldItem.Current as RunningTurn;
 
-    /// <summary>It has no past events if the SDK fetches them. A node sends those of a canceled instance, or one with new defaults.</summary>
+    /// <summary>It has no past events if the SDK fetches them, which it never does after a cancel or with the new defaults.</summary>
     public P.OrchestratorRequest Request => request;
 
     public string InstanceId => request.InstanceId;
@@ -33,12 +33,15 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     public TurnSteps Steps { get; } = new();
 
     /// <summary>Null until the code runs.</summary>
-    public DataConverter? Converter { get; set; }
+    public WorkerValues? Values { get; set; }
 
     /// <summary>Null without the new defaults, and until the code runs.</summary>
     public TurnWatch? Watch { get; set; }
 
     public ThrownByCode? Thrown { get; set; }
+
+    /// <summary>The signals that the code has waited for. The SDK ignores case.</summary>
+    public HashSet<string> AwaitedSignals { get; } = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>A response may be sent in chunks, or again.</summary>
     public bool IsFailureLogged { get; set; }

@@ -5,10 +5,12 @@ using Microsoft.DurableTask;
 namespace ActorCluster.Workflows.Replay;
 
 /// <summary>The converter of a replay. It notes a stored value that the code's class would lose, because a member was renamed.</summary>
-internal sealed class RenameFinder(ValueSerializer values) : DataConverter
+internal sealed class RenameFinder(ValueSerializer values) : DataConverter, IOwnConverter
 {
     private readonly ClusterDataConverter _converter = new(values);
     private string? _finding;
+
+    public ValueSerializer Serializer => values;
 
     /// <summary>The first finding since the last call; null if there is none.</summary>
     public string? Take() => Interlocked.Exchange(ref _finding, null);

@@ -1,15 +1,16 @@
 using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Entities;
 
 namespace ActorCluster.Workflows.Steps;
 
-/// <summary>The lowest of our contexts. It makes each call a numbered <see cref="Step"/>, and changes no replay.</summary>
+/// <summary>The lowest of our contexts. It makes each call a numbered <see cref="Step"/>.</summary>
 /// <param name="sdk">The SDK's context, whose input is the turn's ticket.</param>
-/// <param name="steps">Gets the steps.</param>
+/// <param name="turn">Gets the steps.</param>
 /// <param name="ownInput">The instance's input.</param>
-internal sealed class StepContext(TaskOrchestrationContext sdk, TurnSteps steps, object? ownInput) : ForwardingContext(sdk)
+internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn, object? ownInput) : ForwardingContext(sdk)
 {
     public override TaskOrchestrationEntityFeature Entities => Inner.Entities;
 
@@ -33,10 +34,24 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, TurnSteps steps,
         return Inner.CallSubOrchestratorAsync<T>(orchestratorName, step, OptionsOf(step, options));
     }
 
-    public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => Inner.CreateTimer(fireAt, cancellationToken);
+    /// <summary>A timer that never fires takes no action, so it keeps no instance from ending.</summary>
+    public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken)
+    {
+        if (fireAt != DateTime.MaxValue || !turn.Defaults.WaitsWithoutTimeout)
+        {
+            return Inner.CreateTimer(fireAt, cancellationToken);
+        }
 
-    public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default) =>
-        Inner.WaitForExternalEvent<T>(eventName, cancellationToken);
+        var never = new TaskCompletionSource();
+        cancellationToken.Register(() => never.TrySetCanceled(cancellationToken));
+        return never.Task;
+    }
+
+    public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default)
+    {
+        turn.AwaitedSignals.Add(eventName);
+        return Inner.WaitForExternalEvent<T>(eventName, cancellationToken);
+    }
 
     public override void SendEvent(string instanceId, string eventName, object payload) => Inner.SendEvent(instanceId, eventName, payload);
 
@@ -48,6 +63,6 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, TurnSteps steps,
             options = options with { Retry = new(retry => handler(retry with { OrchestrationContext = this })) };
         }
 
-        return steps.Add(step, options);
+        return turn.Steps.Add(step, options);
     }
 }

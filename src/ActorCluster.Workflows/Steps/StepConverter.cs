@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Compensation;
 using ActorCluster.Workflows.Values;
@@ -10,8 +11,10 @@ namespace ActorCluster.Workflows.Steps;
 /// neither. It is also our only code that runs for each attempt, event and entity call, so a cancel stops those here. The SDK has taken
 /// the action's number by then, and histories count on that.
 /// </summary>
-internal sealed class StepConverter(DataConverter values) : DataConverter
+internal sealed class StepConverter(DataConverter values) : DataConverter, IOwnConverter
 {
+    public ValueSerializer? Serializer => (values as IOwnConverter)?.Serializer;
+
     public override string? Serialize(object? value)
     {
         OpenWait.StopInterruptedRetry();

@@ -14,10 +14,10 @@ namespace ActorCluster.Workflows.Tasks;
 /// </summary>
 /// <param name="versions">The activity's factories. One that has no version, and no others beside it, serves every version.</param>
 /// <param name="scope">The attempt's services.</param>
-/// <param name="values">The worker's converter.</param>
+/// <param name="values">Converts the input, and checks the result.</param>
 /// <param name="work">The worker's items.</param>
 internal sealed class ActivityRunner(
-    Dictionary<string, Func<IServiceProvider, ITaskActivity>> versions, IServiceProvider scope, Func<DataConverter> values, HeldWork work)
+    Dictionary<string, Func<IServiceProvider, ITaskActivity>> versions, IServiceProvider scope, WorkerValues values, HeldWork work)
     : ITaskActivity
 {
     public Type InputType => typeof(RawValue);
@@ -43,8 +43,11 @@ internal sealed class ActivityRunner(
             var activity = create(scope);
 
             // The SDKs wrap an activity's input in an array.
-            var value = values().Deserialize(request.Input is ['[', .. var inner, ']'] ? inner : request.Input, activity.InputType);
-            return await activity.RunAsync(attempt.ContextAround(context), value).ConfigureAwait(false);
+            var text = request.Input is ['[', .. var inner, ']'] ? inner : request.Input;
+            var value = values.Converter.Deserialize(text, activity.InputType);
+            var result = await activity.RunAsync(attempt.ContextAround(context), value).ConfigureAwait(false);
+            values.Check(attempt, new(result, activity.OutputType));
+            return result;
         }
         catch (Exception failure)
         {

@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +26,15 @@ internal abstract class ForwardingContext(TaskOrchestrationContext inner) : Task
     protected override ILoggerFactory LoggerFactory => inner.ReplaySafeLoggerFactory;
 
     public override T GetInput<T>() => inner.GetInput<T>()!;
+
+    /// <summary>The SDK makes each timeout such a timer. It would take an infinite one for a millisecond ago.</summary>
+    public override Task CreateTimer(TimeSpan delay, CancellationToken cancellationToken)
+    {
+        var isInfinite = delay == Timeout.InfiniteTimeSpan || delay == TimeSpan.MaxValue;
+        return isInfinite && RunningTurn.Current is { Defaults.WaitsWithoutTimeout: true }
+            ? CreateTimer(DateTime.MaxValue, cancellationToken)
+            : base.CreateTimer(delay, cancellationToken);
+    }
 
     public override Guid NewGuid() => inner.NewGuid();
 

@@ -1,6 +1,9 @@
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,14 +16,39 @@ namespace ActorCluster.Workflows.Tasks;
 /// The SDK has no middleware, and its registry cannot replace an entry. So its worker is built from a second registry, which has the
 /// application's names and versions with our runners around their code. Filters and options still see the application's own registry.
 /// </summary>
-internal sealed class WorkerTasks(IServiceProvider host)
+internal sealed class WorkerTasks
 {
+    private const string Advice = "A name has several versions, so the callback of AddWorkflows runs again, and it has not added the same "
+        + "tasks. Let it read from a list, and not from a source that one run uses up";
+
     /// <summary><c>AddWorkflows</c> uses the SDK's default worker.</summary>
     private static readonly string Worker = Options.DefaultName;
 
-    private DurableTaskRegistry Own => host.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(Worker);
+    private readonly IServiceProvider _host;
+    private readonly DurableTaskRegistry _own;
+    private readonly RegisteredTasks? _tasks;
 
-    private TaskVersions Versions => LazyInitializer.EnsureInitialized(ref field, () => new(Own, host, Worker));
+    /// <exception cref="InvalidOperationException">A host with the new defaults has versions that cannot be told apart.</exception>
+    public WorkerTasks(IServiceProvider host, IOptionsMonitor<DurableTaskRegistry> registries, FailureLog log)
+    {
+        _host = host;
+        _own = registries.Get(Worker);
+        _tasks = new TaskVersions(_own, host, Worker).List();
+        if (AreWrapped)
+        {
+            return;
+        }
+
+        if (NewDefaults.Of(host).RequiresRepeatableRegistration)
+        {
+            throw new InvalidOperationException(Advice);
+        }
+
+        log.RunsAsPlainSdk(Advice);
+    }
+
+    /// <summary>False if the SDK runs the application's own registry. No runner would redeem a ticket then.</summary>
+    public bool AreWrapped => _tasks is not null;
 
     /// <summary>Makes the hosted service that the SDK has registered build its worker with <see cref="ProvideTo"/>.</summary>
     public static void AddTo(IServiceCollection services)
@@ -49,28 +77,29 @@ internal sealed class WorkerTasks(IServiceProvider host)
 
     /// <summary>The services from which the SDK must build a worker.</summary>
     public IServiceProvider ProvideTo(IServiceProvider services, HeldWork work) =>
-        new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(work));
+        _tasks is null ? services : new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(_tasks, work));
 
-    private DurableTaskRegistry Wrap(HeldWork work)
+    private DurableTaskRegistry Wrap(RegisteredTasks tasks, HeldWork work)
     {
-        var faults = host.GetService<FaultInjector>() is { } injector
-            ? new FaultyActivities(injector, host.GetRequiredService<ClusterChannel>().Values)
+        var faults = _host.GetService<FaultInjector>() is { } injector
+            ? new FaultyActivities(injector, _host.GetRequiredService<ClusterChannel>().Values)
             : null;
-        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(host, Worker, work);
+        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(_host, Worker, work);
+        var values = _host.GetRequiredService<WorkerValues>();
         var wrapped = new DurableTaskRegistry();
-        foreach (var (name, version, create) in Versions.Orchestrators)
+        foreach (var (name, version, create) in tasks.Orchestrators)
         {
-            wrapped.AddOrchestrator(name, new TaskVersion(version), () => runs.Around(create(host)));
+            wrapped.AddOrchestrator(name, new TaskVersion(version), () => runs.Around(create(_host)));
         }
 
-        foreach (var activity in Versions.Activities.GroupBy(each => each.Name))
+        foreach (var activity in tasks.Activities.GroupBy(each => each.Name))
         {
             var byVersion = activity.ToDictionary(
                 each => each.Version, each => faults?.Wrap(each.Create) ?? each.Create, StringComparer.OrdinalIgnoreCase);
-            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, () => runs.Values, work));
+            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, values, work));
         }
 
-        foreach (var (name, create) in Own.GetEntities())
+        foreach (var (name, create) in _own.GetEntities())
         {
             wrapped.AddEntity(name, create);
         }

@@ -6,7 +6,6 @@ using ActorCluster.Workflows.Legacy.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
-using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -19,21 +18,17 @@ namespace ActorCluster.Workflows.Tasks;
 /// </code>
 /// </summary>
 internal sealed class WorkflowRuns(
-    string worker, HeldWork work, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
-    IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
+    string worker, HeldWork work, FailureLog log, WorkerValues values, IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
 {
-    /// <summary>The converter that the SDK uses.</summary>
-    public DataConverter Values => options.Get(worker).DataConverter;
-
     public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
 
     private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? ticket)
     {
         var turn = work.Redeem<RunningTurn>(ticket);
         HeldItem.Current = turn;
-        turn.Converter = Values;
-        var input = Values.Deserialize(turn.Start!.Input, code.InputType);
-        TaskOrchestrationContext context = new StepContext(sdk, turn.Steps, input);
+        turn.Values = values;
+        var input = values.Converter.Deserialize(turn.Start!.Input, code.InputType);
+        TaskOrchestrationContext context = new StepContext(sdk, turn, input);
         var run = turn.IsCanceled ? CanceledRunOf(turn, context) : null;
         if (run is not null)
         {
@@ -42,13 +37,15 @@ internal sealed class WorkflowRuns(
 
         if (turn.HasNewDefaults)
         {
-            turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn), new(SpaceOfHost));
-            context = new WatchedContext(context, turn.Watch, new(context, Values, new(turn.Request)));
+            turn.Watch = new(() => NoteLeft(turn), new(SpaceOfHost));
+            context = new WatchedContext(context, turn.Watch, new(context, values.Converter, new(turn.Request)));
         }
 
         try
         {
-            return await (run is null ? code.RunAsync(context, input) : run.RunAsync(() => code.RunAsync(context, input)));
+            var output = await (run is null ? code.RunAsync(context, input) : run.RunAsync(() => code.RunAsync(context, input)));
+            values.Check(turn, new(output, code.OutputType));
+            return output;
         }
         catch (Exception failure)
         {
@@ -64,6 +61,12 @@ internal sealed class WorkflowRuns(
         {
             turn.Watch?.NoteEndOfCode();
         }
+    }
+
+    private void NoteLeft(RunningTurn turn)
+    {
+        log.Stalled(turn, TurnWatch.LeftTurn);
+        work.Stalls.Add(turn, TurnWatch.LeftTurn);
     }
 
     private string SpaceOfHost() => (host.GetService<IActorCluster>() as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;

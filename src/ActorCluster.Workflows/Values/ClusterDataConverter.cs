@@ -8,8 +8,10 @@ using Microsoft.DurableTask;
 namespace ActorCluster.Workflows.Values;
 
 /// <summary>Converts inputs, results and state with the checks of keys and events, and reads names in any case.</summary>
-internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter
+internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter, IOwnConverter
 {
+    public ValueSerializer Serializer => values;
+
     /// <summary>Whether the latest turn has said that all nodes take commits as protobuf. Those of release 0.8 need JSON.</summary>
     public bool WritesTypedCommits { get; set; }
 

@@ -1,4 +1,4 @@
 namespace ActorCluster.Workflows.Values;
 
-/// <summary>The worker's converter leaves a value of this type as it is, so that a runner can convert it later, or redeem a ticket.</summary>
+/// <summary>The worker's converter leaves a value of this type as it is: a ticket, or a signal that we convert later.</summary>
 internal sealed record RawValue(string? Text);

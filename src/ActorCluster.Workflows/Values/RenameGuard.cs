@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
 using DurableTask.Core;
@@ -14,8 +15,11 @@ namespace ActorCluster.Workflows.Values;
 /// <param name="values">Converts the values.</param>
 /// <param name="host">The defaults of the host; null if the check applies to all instances.</param>
 /// <param name="log">Gets each refusal.</param>
-internal sealed partial class RenameGuard(ClusterDataConverter values, NewDefaults? host, ILogger<RenameGuard> log) : DataConverter
+internal sealed partial class RenameGuard(ClusterDataConverter values, NewDefaults? host, ILogger<RenameGuard> log)
+    : DataConverter, IOwnConverter
 {
+    public ValueSerializer Serializer => values.Serializer;
+
     private ClusterDataConverter Values => values;
 
     /// <summary>

@@ -44,6 +44,9 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
     /// <summary>No node knows such a token.</summary>
     public static bool IsEarly(string token) => token.StartsWith(TokenPrefix, StringComparison.Ordinal);
 
+    /// <summary>The token of the item whose response takes a turn to the cluster: for an early turn, that of its activity.</summary>
+    public static string CarrierOf(string token) => IsEarly(token) ? token[TokenPrefix.Length..] : token;
+
     public void Prepare(P.WorkItem turn, ByteString basis) =>
         _prepared[turn.CompletionToken] = new(turn.OrchestratorRequest, basis, time.GetTimestamp());
 

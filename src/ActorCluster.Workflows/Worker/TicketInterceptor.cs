@@ -2,6 +2,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Transport;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -23,6 +24,9 @@ namespace ActorCluster.Workflows.Worker;
 /// <param name="log">Gets the exception of the application's callback for headers.</param>
 internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, FailureLog log) : Interceptor
 {
+    /// <summary>See <see cref="WorkerTasks.AreWrapped"/>.</summary>
+    public required bool IssuesTickets { get; init; }
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -31,7 +35,8 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
         if (request is P.StreamInstanceHistoryRequest fetch && work.Find(fetch.ExecutionId ?? "") is RunningTurn turn)
         {
             fetch.ExecutionId = turn.ExecutionId;
-            return ObservedStream<TResponse>.Around(continuation(request, context), chunk => Issue(turn, (chunk as P.HistoryChunk)!.Events));
+            var chunks = continuation(request, context);
+            return ObservedStream<TResponse>.Around(chunks, chunk => Issue(turn, (chunk as P.HistoryChunk)!.Events));
         }
 
         return ObservedStream<TResponse>.Around(continuation(request, context), item => Issue(item as P.WorkItem));
@@ -78,13 +83,13 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
     }
 
     /// <summary>The event is copied, because it may be part of a kept or an exported history.</summary>
-    private static void Issue(RunningTurn turn, IList<P.HistoryEvent> events)
+    private void Issue(RunningTurn turn, IList<P.HistoryEvent> events)
     {
         if (turn.Start is null && events.FirstOrDefault(each => each.ExecutionStarted is not null) is { } start)
         {
             turn.Start = start.ExecutionStarted;
             var withTicket = start.Clone();
-            withTicket.ExecutionStarted.Input = turn.Token;
+            withTicket.ExecutionStarted.Input = IssuesTickets ? turn.Token : turn.Start.Input;
             events[events.IndexOf(start)] = withTicket;
         }
     }
@@ -93,7 +98,7 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
     {
         switch (item)
         {
-            case { ActivityRequest: { } request } when work.Hold(item) is RunningActivity attempt:
+            case { ActivityRequest: { } request } when IssuesTickets && work.Hold(item) is RunningActivity attempt:
                 attempt.Request = request;
                 item.ActivityRequest = request.Clone();
                 item.ActivityRequest.Input = attempt.Token;

@@ -17,8 +17,8 @@ internal sealed class WorkerStopOptions
 }
 
 /// <summary>
-/// Reports a worker's running activities to the cluster, cancels those that it no longer wants, and drains the worker when it must stop.
-/// It uses real time, because activities do.
+/// Reports a worker's running activities and stalls to the cluster, cancels the activities that it no longer wants, and drains the
+/// worker when it must stop. It uses real time, because activities do.
 /// </summary>
 internal sealed partial class WorkReporter(
     ClusterChannel channel, HeldWork work, IOptions<WorkerStopOptions> options, ILogger<WorkReporter> log)
@@ -83,7 +83,7 @@ internal sealed partial class WorkReporter(
         }
     }
 
-    /// <summary>Reports each second, and at the next tick after a heartbeat or a change of stream.</summary>
+    /// <summary>Reports each second, and at the next tick after a heartbeat, a stall or a change of stream.</summary>
     private async Task ReportRegularlyAsync()
     {
         var reportedStream = "";
@@ -94,7 +94,8 @@ internal sealed partial class WorkReporter(
             var beating = running.FindAll(activity => activity.TakeHeartbeat());
             var isDue = tick % TicksPerReport == 0 || beating.Count > 0 || work.Stream != reportedStream;
             reportedStream = work.Stream;
-            if (isDue && running.Count > 0 && !_stopped.IsCancellationRequested
+            var hasNews = (isDue && running.Count > 0) || work.Stalls.Due().Count > 0;
+            if (hasNews && !_stopped.IsCancellationRequested
                 && !await ReportAsync(work.IsStopping ? State.Stopping : State.Running, beating, _stopped.Token).ConfigureAwait(false))
             {
                 beating.ForEach(activity => activity.Heartbeat());
@@ -114,12 +115,14 @@ internal sealed partial class WorkReporter(
     /// <summary>Without reports, as with a node of release 0.6, the cluster goes by the worker's stream alone.</summary>
     private async Task<bool> ReportAsync(State state, List<RunningActivity> beating, CancellationToken cancellation)
     {
+        var stalls = work.Stalls.Due();
         var report = new WorkReport
         {
             State = state,
             Stream = work.Stream,
             Running = { work.Activities.Select(activity => activity.Token) },
             Heartbeats = { beating.Select(activity => activity.Token) },
+            Stalls = { stalls.Values },
         };
         try
         {
@@ -129,6 +132,7 @@ internal sealed partial class WorkReporter(
                 work.Cancel(token);
             }
 
+            work.Stalls.Remove(stalls.Keys);
             return true;
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)

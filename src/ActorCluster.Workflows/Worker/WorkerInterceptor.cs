@@ -155,7 +155,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     /// <summary>An early turn must not hold back its activity's result. If it would have to wait, an ordinary turn follows.</summary>
     private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CancellationToken cancellation)
     {
-        Review.Review(turn, response);
+        Review.Review(turn, response, work.Stalls);
         var isEarly = EarlyTurns.IsEarly(turn.Token);
         using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, channel.Calls, cancellation);
         var isDecided = true;

@@ -38,8 +38,20 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>The start fails if an activity needs a service that is not registered.</summary>
     public bool RequiresServicesOfActivities => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>The start fails if a registration of several versions of a task cannot run again, instead of a warning.</summary>
+    public bool RequiresRepeatableRegistration => Release >= ReleaseDefaults.V0_10;
+
     /// <summary>A wait of the test clock throws if a workflow is stuck.</summary>
     public bool FailsTestsAtStuckWorkflows => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>A typed call or a task's result is refused if its declared type would lose a part of it, instead of a warning.</summary>
+    public bool RefusesLossyTypedValues => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A workflow's infinite timeout or timer waits, instead of ending at once.</summary>
+    public bool WaitsWithoutTimeout => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A replay compares the stream of each update, and not only its topic.</summary>
+    public bool ComparesStreamsOfUpdates => Release >= ReleaseDefaults.V0_11;
 
     /// <summary>
     /// Only a declared exception of a decision is a refusal, and gets a 4xx status. A workflow waits for the fix of any other. A decision

@@ -1,0 +1,73 @@
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Workflows;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>Only a second run of the registration shows which factory belongs to which version of a name.</summary>
+public sealed class RegistrationTests : ServiceDeployments
+{
+    private const string Advice = "the callback of AddWorkflows runs again";
+
+    [Theory]
+    [InlineData("adds nothing")]
+    [InlineData("throws")]
+    [InlineData("throws as at a duplicate")]
+    public async Task A_registration_that_runs_only_once_still_works_without_the_new_defaults(string secondRun)
+    {
+        await DeployServiceAsync(OneTimeRegistration(secondRun), ReleaseDefaults.V0_9);
+
+        foreach (var version in new[] { "1.0", "2.0" })
+        {
+            await Client.ScheduleNewOrchestrationInstanceAsync("flow", 7, new StartOrchestrationOptions(version) { Version = version });
+            Assert.Equal($"{version} 7", (await EndAsync(version)).ReadOutputAs<string>());
+            Assert.NotNull(await Cluster.Keys.GetAsync(version));
+        }
+
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", 0, new StartOrchestrationOptions("a") { Version = "2.0" });
+        await Clock.SettleAsync();
+        await CancelAsync();
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "1.0, 2.0, 2.0, undo"), ((await EndAsync()).RuntimeStatus, Steps));
+        Assert.Single(Log.Lines, line => line.Contains(Advice));
+    }
+
+    [Fact]
+    public async Task With_the_new_defaults_such_a_registration_fails_the_start()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => DeployServiceAsync(OneTimeRegistration("adds nothing")));
+
+        Assert.Contains(Advice, failure.Message);
+    }
+
+    private static Action<DurableTaskRegistry> OneTimeRegistration(string secondRun)
+    {
+        var versions = new Queue<string>(["2.0", "1.0"]);
+        return tasks =>
+        {
+            if (versions.Count == 0 && secondRun != "adds nothing")
+            {
+                throw secondRun == "throws" ? new InvalidOperationException("it has run") : new ArgumentException("it has run");
+            }
+
+            while (versions.TryDequeue(out var next))
+            {
+                var version = next;
+                tasks.AddOrchestratorFunc<int, string>("flow", new TaskVersion(version), (flow, input) => RunAsync(flow, version, input));
+            }
+        };
+    }
+
+    private static Task<string> RunAsync(TaskOrchestrationContext context, string version, int input) =>
+        context.WithCompensationAsync(async scope =>
+        {
+            scope.Add("undo", () => context.CallActivityAsync("step", "undo"));
+            await context.CallActivityAsync("step", version);
+            await context.CommitAsync(new AtomicCommit().Put(version, "1"));
+            await (input == 0 ? context.WaitForExternalEvent<int>("never") : Task.CompletedTask);
+            return $"{version} {input}";
+        });
+}
