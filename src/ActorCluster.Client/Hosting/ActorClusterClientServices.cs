@@ -6,6 +6,8 @@ using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -84,10 +86,15 @@ public static class ActorClusterClientServices
             if ((cluster as ActorClusterClient)?.Calls.State is { } state)
             {
                 state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+                state.Get<DeclaredTypes>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+                state.Get<DeclaredTypes>().Refuses = NewDefaults.Of(provider).RefusesLossyTypedValues;
                 var cache = state.Get<AggregateCache>();
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
                 HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
                 state.Get<HandlerLoads.Rules>().RefusesOwnErasure = NewDefaults.Of(provider).RefusesOwnErasure;
+                state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
+                state.Get<Refusals>().AreRequired = NewDefaults.Of(provider).DeclaresRefusals;
+                state.Get<DecisionFaults>().AreOn = NewDefaults.Of(provider).RepeatsDecisionsInFaultMode;
                 if (NewDefaults.Of(provider).RefusesUncheckedAppends)
                 {
                     state.Get<AppendGuard>().TurnOn(provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class)));

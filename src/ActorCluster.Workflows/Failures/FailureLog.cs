@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Items;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -19,8 +19,16 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
     private readonly TimeProvider _time = services.GetService<TimeProvider>() ?? TimeProvider.System;
     private readonly ConcurrentDictionary<(string Kind, string Name), Repeats> _repeats = [];
 
-    public void InstanceFailed(RunningTurn turn, Exception? thrown, string message) =>
-        LogFailed(_log, thrown, turn.InstanceId, NameOf(turn), message);
+    public void InstanceFailed(RunningTurn turn, Exception? thrown, string message)
+    {
+        if (!turn.IsFailureLogged)
+        {
+            turn.IsFailureLogged = true;
+            LogFailed(_log, thrown, turn.InstanceId, NameOf(turn), message);
+        }
+    }
+
+    public void HeadersFailed(RunningTurn turn, Exception thrown) => LogHeadersFailed(_log, thrown, turn.InstanceId, thrown.Message);
 
     public void StepFailed(string instanceId, string step, Exception? thrown, string message)
     {
@@ -40,11 +48,30 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
+    public void DecisionFailed(string instanceId, string step, Exception bug)
+    {
+        // Steps can have names without end.
+        if (CountIfDue("decision", $"{bug.GetType()}") is not null)
+        {
+            LogDecisionFailed(_log, bug, instanceId, step, bug.Message);
+        }
+    }
+
     public void TimerLeft(RunningTurn turn)
     {
         if (CountIfDue("timer", NameOf(turn)) is not null)
         {
             LogTimerLeft(_log, turn.InstanceId, NameOf(turn));
+        }
+    }
+
+    public void RunsAsPlainSdk(string advice) => LogPlainSdk(_log, advice);
+
+    public void SignalLost(RunningTurn turn, string signal)
+    {
+        if (CountIfDue("signal", NameOf(turn)) is not null)
+        {
+            LogSignalLost(_log, turn.InstanceId, NameOf(turn), signal);
         }
     }
 
@@ -85,6 +112,28 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         "The code of workflow instance {InstanceId} of {Workflow} has ended, but the instance keeps running until its timer fires. "
         + "Cancel the token of a timer that has lost its race")]
     private static partial void LogTimerLeft(ILogger logger, string instanceId, string workflow);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Workflow instance '{InstanceId}' cannot commit and will retry, because the callback of AddEventHeaders threw: {Cause} "
+        + "The callback also runs in workers, where there is no HttpContext.")]
+    private static partial void LogHeadersFailed(ILogger logger, Exception exception, string instanceId, string cause);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Workflow instance {InstanceId} waits for other code, because its step '{Step}' has thrown no declared refusal: {Cause}")]
+    private static partial void LogDecisionFailed(ILogger logger, Exception exception, string instanceId, string step, string cause);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Workflow instance {InstanceId} of {Workflow} has completed without ever waiting for its signal '{Signal}'. "
+        + "If a deployment has renamed that signal, running instances still need its old name")]
+    private static partial void LogSignalLost(ILogger logger, string instanceId, string workflow, string signal);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Workflows run as on a worker of the plain SDK: without decisions, checks of commits, heartbeats and interrupted waits. {Advice}")]
+    private static partial void LogPlainSdk(ILogger logger, string advice);
 
     private sealed class Repeats
     {

@@ -1,5 +1,7 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Worker;
 using Microsoft.Extensions.Options;
 using P = Microsoft.DurableTask.Protobuf;
@@ -7,20 +9,22 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Failures;
 
 /// <summary>Looks at each response before the cluster gets it. It logs failures, and tells the cluster how serious they are.</summary>
-internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes)
+internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes, IEnumerable<DeclaredRefusal> refusals)
 {
     private const string StalledError = "actorcluster.stalled";
+
+    public IReadOnlyList<DeclaredRefusal> Refusals { get; } = [.. refusals];
 
     public void Review(RunningActivity? activity, P.ActivityResponse response)
     {
         if (response.FailureDetails is { } failure && activity is { Cancellation.IsCancellationRequested: false }
             && !outcomes.Value.Include(activity.Thrown))
         {
-            log.StepFailed(response.InstanceId, activity.Name, activity.Thrown, failure.ErrorMessage);
+            log.StepFailed(response.InstanceId, activity.Request.Name, activity.Thrown, failure.ErrorMessage);
         }
     }
 
-    public void Review(RunningTurn turn, P.OrchestratorResponse response)
+    public void Review(RunningTurn turn, P.OrchestratorResponse response, LateStalls stalls)
     {
         ReviewFailuresOfCluster(turn);
         var end = response.Actions.Select(action => action.CompleteOrchestration).FirstOrDefault(each => each is not null);
@@ -37,8 +41,38 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
             log.TimerLeft(turn);
         }
 
+#pragma warning disable CS0612 // A later chunk may have the end.
+        var staysOpen = end is null && !response.IsPartial && !turn.IsCanceled;
+#pragma warning restore CS0612
+        if (staysOpen && turn.Thrown?.Exception is { } thrown && !outcomes.Value.Include(thrown))
+        {
+            var failure = $"{thrown.GetType().FullName}: {thrown.Message}";
+            stalls.Add(turn, $"its code has thrown, but the instance fails only when its open steps have ended. {failure}");
+        }
+
+        if (end?.OrchestrationStatus == P.OrchestrationStatus.Completed && turn.Values is not null
+            && FindUnawaitedSignal(turn) is { } signal)
+        {
+            log.SignalLost(turn, signal);
+        }
+
         ReviewEnd(turn, end);
     }
+
+    /// <summary>A step's decision has thrown an exception that is no declared refusal.</summary>
+    public void StallAtBug(P.OrchestratorResponse response, string step, Exception bug)
+    {
+        var cause = $"its step '{step}' has thrown {bug.GetType()}: {bug.Message.TrimEnd('.')}. "
+            + "Deploy a fix, or declare the exception with AddRefusal if it is a refusal";
+        log.DecisionFailed(response.InstanceId, step, bug);
+        ReplaceWithStall(response, cause);
+    }
+
+    /// <summary>An entity's response is an event too, with a GUID as its name.</summary>
+    private static string? FindUnawaitedSignal(RunningTurn turn) => turn.Request.PastEvents.Concat(turn.Request.NewEvents)
+        .Select(each => each.EventRaised?.Name)
+        .FirstOrDefault(name => name is not null && !turn.AwaitedSignals.Contains(name)
+            && !name.StartsWith("actorcluster.", StringComparison.Ordinal) && !Guid.TryParse(name, out _));
 
     /// <summary>The cluster drops this turn, and offers it to each worker that connects.</summary>
     private static void ReplaceWithStall(P.OrchestratorResponse response, string cause)

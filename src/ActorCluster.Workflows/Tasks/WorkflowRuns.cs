@@ -1,48 +1,51 @@
 using ActorCluster.Client;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Legacy.Canceling;
-using ActorCluster.Workflows.Worker;
+using ActorCluster.Workflows.Steps;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
-using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
-/// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to two contexts of ours:
+/// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to three contexts of ours:
 /// <code>
-/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → the SDK's context
+/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → StepContext → the SDK's context
 /// </code>
 /// </summary>
 internal sealed class WorkflowRuns(
-    string worker, RunningTurns turns, FailureLog log, IOptionsMonitor<DurableTaskWorkerOptions> options,
-    IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
+    string worker, HeldWork work, FailureLog log, WorkerValues values, IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
 {
-    /// <summary>The converter that the SDK uses.</summary>
-    public DataConverter Values => options.Get(worker).DataConverter;
-
     public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
 
-    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input)
+    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? ticket)
     {
-        if (turns.Find(sdk) is not { } turn)
+        var turn = work.Redeem<RunningTurn>(ticket);
+        HeldItem.Current = turn;
+        turn.Values = values;
+        var input = values.Converter.Deserialize(turn.Start!.Input, code.InputType);
+        TaskOrchestrationContext context = new StepContext(sdk, turn, input);
+        var run = turn.IsCanceled ? CanceledRunOf(turn, context) : null;
+        if (run is not null)
         {
-            return await code.RunAsync(sdk, input);
+            context = new CancelableContext(context, run);
         }
 
-        var run = turn.IsCanceled ? CanceledRunOf(turn, sdk) : null;
-        var context = run is null ? sdk : new CancelableContext(sdk, run);
         if (turn.HasNewDefaults)
         {
-            turn.Watch = new(() => log.Stalled(turn, TurnWatch.LeftTurn), new(SpaceOfHost));
-            context = new WatchedContext(context, turn.Watch, new(context, Values, new(turn.Request)));
+            turn.Watch = new(() => NoteLeft(turn), new(SpaceOfHost));
+            context = new WatchedContext(context, turn.Watch, new(context, values.Converter, new(turn.Request)));
         }
 
         try
         {
-            return await (run is null ? code.RunAsync(context, input) : run.RunAsync(() => code.RunAsync(context, input)));
+            var output = await (run is null ? code.RunAsync(context, input) : run.RunAsync(() => code.RunAsync(context, input)));
+            values.Check(turn, new(output, code.OutputType));
+            return output;
         }
         catch (Exception failure)
         {
@@ -60,6 +63,12 @@ internal sealed class WorkflowRuns(
         }
     }
 
+    private void NoteLeft(RunningTurn turn)
+    {
+        log.Stalled(turn, TurnWatch.LeftTurn);
+        work.Stalls.Add(turn, TurnWatch.LeftTurn);
+    }
+
     private string SpaceOfHost() => (host.GetService<IActorCluster>() as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
 
     private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
@@ -75,7 +84,7 @@ internal sealed class WorkflowRuns(
 
     private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator
     {
-        public Type InputType => code.InputType;
+        public Type InputType => typeof(RawValue);
 
         public Type OutputType => code.OutputType;
 
