@@ -41,6 +41,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>A wait of the test clock throws if a workflow is stuck.</summary>
     public bool FailsTestsAtStuckWorkflows => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>A wait of the test clock throws if a workflow has failed, or if a handler keeps failing.</summary>
+    public bool FailsTestsAtFailures => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>The service's period for completed workflows also covers canceled ones.</summary>
+    public bool ExpiresCanceledWorkflows => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
@@ -36,6 +37,30 @@ internal sealed class ApplicationProbe(IReplica replica, QueryService queries, I
         if (survey is { FindsStuck: true, Unfinished.Count: 0 })
         {
             survey.Stuck.AddRange(await FindStuckWorkflowsAsync(survey));
+        }
+
+        if (survey is { FindsFailures: true, Unfinished.Count: 0 })
+        {
+            await FindFailuresAsync(survey);
+        }
+    }
+
+    private async Task FindFailuresAsync(WorkSurvey survey)
+    {
+        if ((await AskAsync<WorkAges>(survey, new WorkAgesQuery())).Failed > 0)
+        {
+            var query = new WorkflowsQuery(MaxStuckShown) { Waits = WaitDepth.ForList, Problems = [WaitProblem.Failed] };
+            survey.Failures.AddRange((await AskAsync<WorkflowPage>(survey, query)).Workflows
+                .Select(each => $"workflow instance '{each.Id}' of '{each.Name}' has failed. It waits for {each.Waits[0].Text}"));
+        }
+
+        foreach (var (topic, group, _, _) in survey.Consumers.Select(each => each.Definition))
+        {
+            if ((await AskAsync<FailingHandler>(survey, new FailingHandlerQuery(topic, group))).Event is { } failing)
+            {
+                survey.Failures.Add($"the handler of group '{group}' has failed at offset {failing.Offset} of topic '{topic}', "
+                    + $"last in attempt {failing.Failures}: {failing.Reason}");
+            }
         }
     }
 

@@ -23,6 +23,7 @@ public sealed class ClusterTestClock
     private readonly HashSet<string> _blocked = [];
     private Dictionary<string, long> _unfinishedSince = [];
     private bool? _allowsStuck;
+    private bool? _allowsFailures;
 
     internal ClusterTestClock(TestTime time, IServiceProvider services) => (_time, _services) = (time, services);
 
@@ -43,6 +44,17 @@ public sealed class ClusterTestClock
     {
         get => _allowsStuck ?? !NewDefaults.Of(_services).FailsTestsAtStuckWorkflows;
         set => _allowsStuck = value;
+    }
+
+    /// <summary>
+    /// Whether a wait of this clock may end with a workflow that has failed with an undeclared exception, or with an event whose handler has
+    /// failed three times or has used up its attempts. Otherwise that wait throws <see cref="UnexpectedFailureException"/>. It is false for
+    /// a service with the defaults of 0.11.
+    /// </summary>
+    public bool AllowsFailures
+    {
+        get => _allowsFailures ?? !NewDefaults.Of(_services).FailsTestsAtFailures;
+        set => _allowsFailures = value;
     }
 
     /// <summary>Waits until sagas, workflows, consumers, webhooks and read models of topics have done all work that is due now.</summary>
@@ -72,6 +84,7 @@ public sealed class ClusterTestClock
     /// <param name="cancellationToken">Stops at the time reached so far.</param>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     /// <exception cref="WorkflowStuckException">See <see cref="AllowsStuckWorkflows"/>.</exception>
+    /// <exception cref="UnexpectedFailureException">See <see cref="AllowsFailures"/>.</exception>
     public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
@@ -97,9 +110,9 @@ public sealed class ClusterTestClock
                 left -= skip;
             }
 
-            if (!AllowsStuckWorkflows)
+            if (!AllowsStuckWorkflows || !AllowsFailures)
             {
-                await SettleAsync(node, cancellationToken, failsAtStuck: true);
+                await SettleAsync(node, cancellationToken, isLast: true);
             }
         }
         finally
@@ -110,7 +123,7 @@ public sealed class ClusterTestClock
 
     /// <summary>Needs two quiet surveys in a row, because work can pass to a feature that a survey has already visited.</summary>
     /// <returns>When the node next has work.</returns>
-    private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation, bool failsAtStuck = false)
+    private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation, bool isLast = false)
     {
         var served = _services.GetService<ServedSpaces>();
         for (var quiet = 0; ;)
@@ -119,7 +132,7 @@ public sealed class ClusterTestClock
             await (served?.RefreshAsync() ?? Task.CompletedTask);
             var jobs = (served?.Runners ?? []).ToLookup(runner => runner.Space);
             var surveys = await Task.WhenAll(node.Probes.Select(
-                probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], failsAtStuck, cancellation)));
+                probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], isLast, cancellation)));
             if (MustWaitFor([.. surveys.SelectMany(survey => survey.UnfinishedInSpace)], node.System.Log))
             {
                 quiet = 0;
@@ -127,9 +140,23 @@ public sealed class ClusterTestClock
             }
             else if (++quiet == 2)
             {
-                List<string> stuck = [.. surveys.SelectMany(survey => survey.Stuck)];
-                return stuck.Count == 0 ? surveys.Min(survey => survey.NextDue) : throw new WorkflowStuckException(stuck);
+                ThrowIfTroubled(surveys);
+                return surveys.Min(survey => survey.NextDue);
             }
+        }
+    }
+
+    /// <summary>A failure comes first, because it is often the reason why another workflow is stuck.</summary>
+    private static void ThrowIfTroubled(WorkSurvey[] surveys)
+    {
+        if (surveys.SelectMany(survey => survey.Failures).ToList() is [_, ..] failures)
+        {
+            throw new UnexpectedFailureException(failures);
+        }
+
+        if (surveys.SelectMany(survey => survey.Stuck).ToList() is [_, ..] stuck)
+        {
+            throw new WorkflowStuckException(stuck);
         }
     }
 
@@ -143,7 +170,7 @@ public sealed class ClusterTestClock
         }
     }
 
-    private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, bool findsStuck, CancellationToken cancellation)
+    private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, bool isLast, CancellationToken cancellation)
     {
         var starting = jobs.FindAll(runner => runner.IsWaiting);
         var own = probe.Space is null ? _services.GetService<HostedConsumers>()?.All : null;
@@ -152,7 +179,8 @@ public sealed class ClusterTestClock
         var survey = new WorkSurvey(probe.Space, _time, [.. own ?? [], .. ofSpace], cancellation)
         {
             ExpectsWorker = hasOwnWorker || jobs.Exists(runner => runner.Definition.IsWorker),
-            FindsStuck = findsStuck,
+            FindsStuck = isLast && !AllowsStuckWorkflows,
+            FindsFailures = isLast && !AllowsFailures,
         };
         survey.Unfinished.UnionWith(starting.Select(runner => $"the start of the {runner.Definition.Name}"));
         await probe.RunAsync(survey);

@@ -22,6 +22,12 @@ internal sealed class WorkSurvey(string? space, TestTime time, IReadOnlyList<Top
     /// <summary>Describes the workflow instances that cannot go on.</summary>
     public List<string> Stuck { get; } = [];
 
+    /// <summary>Whether such a pass fills in <see cref="Failures"/>.</summary>
+    public bool FindsFailures { get; init; }
+
+    /// <summary>Describes the failed workflow instances, and the handlers that keep failing.</summary>
+    public List<string> Failures { get; } = [];
+
     public DateTimeOffset NextDue => DateTimeOffset.FromUnixTimeMilliseconds(_dueUnixMs);
 
     /// <summary>The application's consumers in this space.</summary>

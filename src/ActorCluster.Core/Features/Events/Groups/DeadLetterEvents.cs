@@ -5,6 +5,9 @@ namespace ActorCluster.Core.Events.Groups;
 /// <summary>How an event looks in a dead-letter topic: as it was, with headers that say where it comes from and why.</summary>
 internal static class DeadLetterEvents
 {
+    public const string AttemptsHeader = "dead-letter-attempts";
+    public const string ReasonHeader = "dead-letter-reason";
+
     public static string DefaultTopic(string topic, string group)
     {
         var name = $"{topic}.{group}.dead";
@@ -26,8 +29,8 @@ internal static class DeadLetterEvents
             ["dead-letter-topic"] = topic,
             ["dead-letter-group"] = group,
             ["dead-letter-offset"] = open.Offset.ToString(CultureInfo.InvariantCulture),
-            ["dead-letter-attempts"] = open.Failures.ToString(CultureInfo.InvariantCulture),
-            ["dead-letter-reason"] = open.History[^1].Reason,
+            [AttemptsHeader] = open.Failures.ToString(CultureInfo.InvariantCulture),
+            [ReasonHeader] = open.History[^1].Reason,
             ["dead-letter-history"] = string.Join('\n', open.History.Select(LineOf)),
         },
     };
