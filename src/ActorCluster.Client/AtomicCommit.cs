@@ -242,9 +242,24 @@ public sealed partial class AtomicCommit
     public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace) =>
         StartWorkflow(name, input, id, version, trace, HeadersOfParts?.Invoke()?.PassedOn);
 
+    /// <summary>
+    /// Starts a workflow under an ID that may have served before. An instance of the same workflow that has ended without a problem is
+    /// replaced, with its history. Any other is a conflict, unless the whole commit is a repeat. All nodes need release 0.11.
+    /// </summary>
+    /// <param name="name">The workflow's name.</param>
+    /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
+    /// <param name="id">The instance's ID.</param>
+    /// <param name="version">The workflow's version; null for none.</param>
+    public AtomicCommit StartWorkflowAnew(string name, object? input, string id, string? version = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        return StartWorkflow(name, input, id, version, default, HeadersOfParts?.Invoke()?.PassedOn, isAnew: true);
+    }
+
     /// <summary>Starts a workflow that passes these headers on.</summary>
     internal AtomicCommit StartWorkflow(
-        string name, object? input, string? id, string? version, ActivityContext trace, Dictionary<string, string>? headers)
+        string name, object? input, string? id, string? version, ActivityContext trace, Dictionary<string, string>? headers,
+        bool isAnew = false)
     {
         ArgumentNullException.ThrowIfNull(name);
         id ??= NewRandomId();
@@ -259,6 +274,7 @@ public sealed partial class AtomicCommit
                 Input = captured is null ? ByteString.Empty : JsonOf("input", captured.WriteWith(values.ForWorkflows)),
                 Traceparent = ParentOf(trace),
                 Tracestate = Checked(trace.TraceState),
+                Anew = isAnew,
             };
             if (version is not null)
             {
@@ -274,18 +290,16 @@ public sealed partial class AtomicCommit
     /// <param name="instanceId">The instance's ID.</param>
     /// <param name="name">The name that the workflow waits for.</param>
     /// <param name="data">The event's data; null for none.</param>
-    public AtomicCommit RaiseEvent(string instanceId, string name, object? data = null)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(instanceId);
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var captured = data is null ? null : new CapturedValue(data);
-        return Add((request, values) => request.RaiseEvents.Add(new P.RaisedEvent
-        {
-            Id = Checked(instanceId),
-            Name = Checked(name),
-            Data = captured is null ? ByteString.Empty : JsonOf("data", captured.WriteWith(values.ForWorkflows)),
-        }));
-    }
+    public AtomicCommit RaiseEvent(string instanceId, string name, object? data = null) =>
+        AddRaise(instanceId, name, data, ifRunning: false);
+
+    /// <summary>
+    /// Raises an external event in a workflow instance. If that is missing or has ended, the event is dropped, and the rest of the commit
+    /// is applied. Nodes of release 0.10 refuse the commit.
+    /// </summary>
+    /// <inheritdoc cref="RaiseEvent" path="/param"/>
+    public AtomicCommit RaiseEventIfRunning(string instanceId, string name, object? data = null) =>
+        AddRaise(instanceId, name, data, ifRunning: true);
 
     /// <summary>
     /// Cancels a workflow instance and its children, as an operator does: their compensations run. An instance that does not exist or has
@@ -351,6 +365,20 @@ public sealed partial class AtomicCommit
             request.Publish.Add(RequestOf(_batches[index] with { Events = [.. batch.Events.Select(each => each.With(values))] })));
         _batches.Add(batch);
         return this;
+    }
+
+    private AtomicCommit AddRaise(string instanceId, string name, object? data, bool ifRunning)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(instanceId);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var captured = data is null ? null : new CapturedValue(data);
+        return Add((request, values) => request.RaiseEvents.Add(new P.RaisedEvent
+        {
+            Id = Checked(instanceId),
+            Name = Checked(name),
+            Data = captured is null ? ByteString.Empty : JsonOf("data", captured.WriteWith(values.ForWorkflows)),
+            IfRunning = ifRunning,
+        }));
     }
 
     private AtomicCommit AddAppend(string topic, string key, long? expectedVersion, object[] events, bool isChecked)

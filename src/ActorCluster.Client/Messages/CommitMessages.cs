@@ -12,7 +12,7 @@ internal sealed record CommitBody(
 
 internal sealed record ForgetBody(string Topic, string Key, string[]? WorkflowIds = null);
 
-internal sealed record RaiseEventBody(string Id, string Name, JsonElement? Data = null);
+internal sealed record RaiseEventBody(string Id, string Name, JsonElement? Data = null, bool? IfRunning = null);
 
 internal sealed record CancelWorkflowBody(string Id, string? Reason = null);
 
@@ -36,7 +36,7 @@ internal sealed record CommitSagaBody(
 
 internal sealed record CommitWorkflowBody(
     string Name, string? Id = null, JsonElement? Input = null, string? Version = null, string? Traceparent = null,
-    string? Tracestate = null);
+    string? Tracestate = null, bool? Anew = null);
 
 /// <summary>The outcome of a workflow's decisions. The input of the step has it as the member <c>decided</c>.</summary>
 /// <param name="Commit">The message of commits.proto in base64; empty if the decisions have neither read nor changed anything.</param>

@@ -37,4 +37,16 @@ internal static class WorkerProtocol
 
     /// <summary>A property of a turn whose new events have the notice of a cancel from before the upgrade to release 0.9.</summary>
     public const string EarlierCancel = "actorcluster-earlier-cancel";
+
+    /// <summary>A property of a turn: the numbers of the waits for a state at which it must look, if they are still open.</summary>
+    public const string DueLooks = "actorcluster-due-looks";
+
+    /// <summary>
+    /// The name of an action that reports a look, under the number of its wait. The tag <c>actorcluster.seen-version</c> has the stream's
+    /// version. The input is the wait's result, or none if the condition is not met.
+    /// </summary>
+    public const string Look = "actorcluster.look";
+
+    /// <summary>A tag of a look that fails its wait: the error type. The input is the message.</summary>
+    public const string LookError = "actorcluster.error";
 }

@@ -98,4 +98,7 @@ internal static class LogKind
 
     // Format 11
     public const int AgreeOnDeclaredOutcomes = 2100;
+    public const int StateWaits = 2130; // a worker's response that has looked at the state of a stream
+    public const int StartAnew = 2131; // replaces an instance only if that has ended without a problem
+    public const int KeepCanceled = 2132; // a service's period that also covers its canceled instances
 }

@@ -45,7 +45,7 @@ internal static class RepeatRules
     public static Operation? Unchecked(Operation operation) => operation switch
     {
         Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
-        RequireStreamVersion or RaiseWorkflowEvent or ForgetStream => operation,
+        RequireStreamVersion or RaiseWorkflowEvent or StartAnew or ForgetStream => operation,
         _ => operation as StartWorkflow,
     };
 
@@ -68,7 +68,8 @@ internal static class RepeatRules
             {
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
-                StartWorkflow or RaiseWorkflowEvent or CancelDelayed or ForgetStream when isRepeat => new SkippedWrite(PutResult.Plain),
+                StartWorkflow or StartAnew or RaiseWorkflowEvent when isRepeat => new SkippedWrite(PutResult.Plain),
+                CancelDelayed or ForgetStream when isRepeat => new SkippedWrite(PutResult.Plain),
                 CancelWorkflow { IsInCommit: true } when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
@@ -118,7 +119,7 @@ internal static class RepeatRules
     }
 
     private static bool Writes(Operation operation) =>
-        operation is Put or DeleteRange or StartSaga or StartWorkflow or RaiseWorkflowEvent or CancelDelayed or ForgetStream
+        operation is Put or DeleteRange or StartSaga or StartWorkflow or StartAnew or RaiseWorkflowEvent or CancelDelayed or ForgetStream
             or CancelWorkflow { IsInCommit: true }
         || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
@@ -157,6 +158,9 @@ internal static class RepeatRules
                 case StartWorkflow start:
                     effects.Octet((byte)Effect.StartWorkflow);
                     effects.Number((long)StableId.Of([start.Id, start.Name, start.Version ?? "", start.Input ?? ""]));
+                    break;
+                case StartAnew anew:
+                    Describe(effects, [anew.Start]);
                     break;
                 case RaiseWorkflowEvent raise:
                     effects.Octet((byte)Effect.RaiseEvent);

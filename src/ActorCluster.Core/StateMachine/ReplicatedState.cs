@@ -340,6 +340,11 @@ public sealed partial class ReplicatedState
         var topics = _topics;
         _topics = null;
         _kv.Seal();
+        if (_events.Watches.TakeNotice())
+        {
+            Context.NotifyOnce(new Workflows.WorkflowsDue(NowUnixMs));
+        }
+
         var touched = _sagas.Seal(NowUnixMs, Applied.Index);
         var changes = topics is null && touched is null ? Changes.None : new Changes(LastOfEach(topics ?? []), touched ?? []);
         return new ApplyResult(results, null, changes);

@@ -46,7 +46,7 @@ internal enum Adds
 internal sealed record OperationCase(Adds Adds, WireOperation Wire)
 {
     private static Machine.Wire.Operation Of(ServiceOperation operation) =>
-        WireOperations.Of(LogKind.Service, ServiceCoding.Encode(operation).Span);
+        WireOperations.Of(ServiceCoding.KindOf(operation), ServiceCoding.Encode(operation).Span);
 
     private static readonly string Large = new('x', 5000);
     private static readonly WorkToken Token = new(1, 1);
@@ -162,6 +162,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     private static OperationCase[] OfWorkflows() =>
     [
         new(Data, Of(new StartWorkflow("w", "name", null))),
+        new(Data, Of(new StartAnew(new("anew", "name", null)))),
         new(Data, Of(new RaiseWorkflowEvent("none", "e", null))),
         new(Data, Of(new SignalEntity("@counter@c", "add", null))),
         new(Data, Of(new StartOrSignal("e", null, new("both", "name", null)))),
@@ -194,6 +195,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new AbandonWork(Token, WorkKind.Activity, "why"))),
         new(Nothing, Of(new PostponeWork(Token, 1))),
         new(Nothing, Of(new CompleteWork(Token, WorkKind.Activity, [Result("1")]))),
+        new(Nothing, Of(new CompleteWork(Token, WorkKind.Turn, [new(WorkflowEventKind.Looked)]))),
         new(LargeResult, Of(new CompleteWork(Token, WorkKind.Activity, [Result(Large)]))),
         new(LargeResult, Of(new StageWork(Token, WorkKind.Turn, 0, [Result(Large)]))),
     ];
@@ -212,6 +214,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new RegisterService(new("default", "s")))),
         new(Data, Of(new ClaimNames("s", [new(NameKind.Group, "t", "g")], []))),
         new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000))),
+        new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000) { CoversCanceled = true })),
         new(Nothing, Of(new ReleaseNames("s"))),
         new(Nothing, Of(new RetireService(new("default", "s")))),
         new(Data, SpaceKinds.ToWire(new PutForward(Rule))),

@@ -27,7 +27,8 @@ public sealed class ActorClusterServiceOptions
     /// <summary>
     /// How long the completed instances of this service's workflows stay, also those that have completed already. From a minute to 100
     /// years. Null, the default, leaves them to the nodes' <c>keep-ended</c>. An instance stays longer while it has a problem, an open
-    /// activity or a running child. The ID of an instance that is gone can be started again.
+    /// activity or a running child. The ID of an instance that is gone can be started again. With <see cref="ReleaseDefaults.V0_11"/>,
+    /// the period also covers canceled instances.
     /// </summary>
     public TimeSpan? KeepCompletedWorkflows { get; set; }
 

@@ -19,10 +19,10 @@ internal static class CommitBodies
             start.Definition, start.Id, JsonOf(start.Input), Given(start.Traceparent), Given(start.Tracestate))),
         Items(commit.StartWorkflows, start => new CommitWorkflowBody(
             start.Name, start.Id, JsonOf(start.Input), start.HasVersion ? start.Version : null, Given(start.Traceparent),
-            Given(start.Tracestate))),
+            Given(start.Tracestate), start.Anew ? true : null)),
         Items(commit.StreamConditions, stream => new StreamConditionBody(stream.Topic, stream.Key, stream.Version)),
         commit.Acknowledge is { } held ? new(held.Topic, held.Group, held.Member, held.Generation, held.Offset, held.Delivery) : null,
-        Items(commit.RaiseEvents, raise => new RaiseEventBody(raise.Id, raise.Name, JsonOf(raise.Data))),
+        Items(commit.RaiseEvents, raise => new RaiseEventBody(raise.Id, raise.Name, JsonOf(raise.Data), raise.IfRunning ? true : null)),
         Items(commit.CancelDelayed, delayed => new CancelDelayedBody(delayed.Topic, delayed.Key, Given(delayed.Type))),
         Items(commit.CancelWorkflows, cancel => new CancelWorkflowBody(cancel.Id, Given(cancel.Reason))),
         Items(commit.Forget, stream => new ForgetBody(stream.Topic, stream.Key, Items(stream.WorkflowIds, id => id)))));

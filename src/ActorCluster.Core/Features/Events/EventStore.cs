@@ -37,6 +37,8 @@ public sealed partial class EventStore
 
     internal Cleanup.ErasedRows ErasedRows { get; } = new();
 
+    internal Streams.StreamWatches Watches => field ??= new(Rows);
+
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format
     {

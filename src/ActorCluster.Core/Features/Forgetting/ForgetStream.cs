@@ -98,9 +98,17 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
 
     private ForgetPlan PlanIn(RuleContext context) => new(context.Store, Topic, Key, WorkflowIds, OtherCommitsIn(context));
 
-    private static Rejection? RefusalOf(IStoreReader rows, Instance instance) => InstanceRemoval.ObstacleOf(rows, instance) is { } obstacle
-        ? new(RejectionReason.Conflict, $"workflow instance '{instance.Id}' of '{instance.Name}' {obstacle}: nothing was forgotten")
-        : null;
+    private static Rejection? RefusalOf(IStoreReader rows, Instance instance)
+    {
+        if (InstanceRemoval.ObstacleOf(rows, instance) is not { } obstacle)
+        {
+            return null;
+        }
+
+        var refusal = $"workflow instance '{instance.Id}' of '{instance.Name}' {obstacle}: nothing was forgotten";
+        const string advice = "End it first. A workflow that serves many people must leave each person's steps to a child workflow";
+        return new(RejectionReason.Conflict, instance.Status.IsEnded() ? refusal : $"{refusal}. {advice}");
+    }
 }
 
 internal sealed record StreamForgotten(long ErasedEvents, IReadOnlyList<string> PurgedWorkflows, Remains Remains) : LocalResult;

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Services;
@@ -12,7 +13,11 @@ internal static class ServiceCoding
         Claim = 3,
         Release = 4,
         Keep = 5,
+        KeepWithCanceled = 6,
     }
+
+    public static int KindOf(ServiceOperation operation) =>
+        operation is KeepWorkflows { CoversCanceled: true } ? LogKind.KeepCanceled : LogKind.Service;
 
     public static ReadOnlyMemory<byte> Encode(ServiceOperation operation)
     {
@@ -38,7 +43,7 @@ internal static class ServiceCoding
                 writer.Text(release.Service);
                 break;
             case KeepWorkflows keep:
-                writer.Octet((byte)Verb.Keep);
+                writer.Octet((byte)(keep.CoversCanceled ? Verb.KeepWithCanceled : Verb.Keep));
                 writer.List(keep.Workflows, ServedName.Write);
                 writer.Number(keep.PeriodMs);
                 break;
@@ -60,6 +65,7 @@ internal static class ServiceCoding
             Verb.Claim => new ClaimNames(reader.Text(), reader.List(ServedName.Read), reader.List(ReadAgreement)),
             Verb.Release => new ReleaseNames(reader.Text()),
             Verb.Keep => new KeepWorkflows(reader.List(ServedName.Read), reader.Number()),
+            Verb.KeepWithCanceled => new KeepWorkflows(reader.List(ServedName.Read), reader.Number()) { CoversCanceled = true },
             var other => throw new FormatException($"a change of a service has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a service has an unknown part");

@@ -12,6 +12,9 @@ internal enum WorkKind : byte
     Timer,
     Child,
     ScheduledMessage,
+
+    /// <summary>See <see cref="Rules.StateWaits"/>.</summary>
+    Wait,
 }
 
 /// <summary>Names and versions match in any case, as in the SDKs. No versions means every version.</summary>

@@ -63,6 +63,7 @@ internal static class WorkflowCoding
         About<DismissFailure>(dismiss => (dismiss.Id, dismiss.Reason, false), (id, reason, _) => new(id, reason)),
         Codec.Of<ConnectWithBreakers>(ConnectWithBreakers.Write, ConnectWithBreakers.Read),
         Codec.Of<MoveCircuit>(MoveCircuit.Write, MoveCircuit.Read),
+        Codec.Of<StartAnew>((to, anew) => WriteStart(to, anew.Start), (ref from) => new(ReadStart(ref from))),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -71,6 +72,9 @@ internal static class WorkflowCoding
     public static int KindOf(WorkflowOperation operation) => operation switch
     {
         ConnectWorker { Worker.HasServiceFields: true } or ConnectWithLimits { Worker.HasServiceFields: true } => LogKind.WorkerDefaults,
+        CompleteWork done when HasWaits(done.Events) || HasWaits(done.NextTurn?.Response ?? []) => LogKind.StateWaits,
+        StageWork part when HasWaits(part.Events) => LogKind.StateWaits,
+        StartAnew => LogKind.StartAnew,
         ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
@@ -98,6 +102,9 @@ internal static class WorkflowCoding
             : throw new FormatException($"workflows have no operation {place}");
         return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
     }
+
+    private static bool HasWaits(IReadOnlyList<WorkflowEvent> response) =>
+        response.Any(each => each.Kind == WorkflowEventKind.Looked || StateWaits.StreamOf(each) is not null);
 
     /// <summary>Most operations on an instance are its ID, a text and a flag.</summary>
     private static Codec About<T>(Func<T, (string Id, string? Text, bool Flag)> split, Func<string, string?, bool, T> join)

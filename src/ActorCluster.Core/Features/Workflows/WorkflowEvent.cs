@@ -38,6 +38,12 @@ internal enum WorkflowEventKind : byte
     CustomStatus,
     TraceSpan,
     EntityState,
+
+    /// <summary>Only in an inbox: asks the next turn to look at the state that a step waits for. See <see cref="Rules.StateWaits"/>.</summary>
+    LookDue,
+
+    /// <summary>Only in a response: that look. It has the step's result or failure, or else the version that it has seen.</summary>
+    Looked,
 }
 
 /// <summary>An entry of a history, a message on its way to an instance or an entity, or an action in a worker's response.</summary>

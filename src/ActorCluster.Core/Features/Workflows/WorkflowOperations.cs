@@ -24,6 +24,7 @@ internal abstract record WorkflowOperation : RuleOperation
     {
         _ when result is WorkflowOutcome { Changed: 0 } => null,
         StartWorkflow start => new(InstanceRole.Started, start.Id),
+        StartAnew anew => new(InstanceRole.Started, anew.Start.Id),
         RaiseWorkflowEvent raise => new(InstanceRole.Signaled, raise.Id, raise.Name),
         _ => null,
     };
@@ -82,6 +83,27 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
 
     protected override int Change(WorkflowStore workflows) =>
         workflows.Lifecycle.Start(Id, ToEvent(), Hub, Replaces, PrefersCurrentVersion) ? 1 : 0;
+}
+
+/// <summary>A commit's start, which replaces an instance of the same workflow if retention could have removed that.</summary>
+internal sealed record StartAnew(StartWorkflow Start) : WorkflowOperation
+{
+    public override string? Subject => Start.Subject;
+
+    public override Rejection? Check(RuleContext context) =>
+        (Start with { KeepsExisting = true }).Check(context) ?? WorkflowRows.Instance(context.Store, Start.Id) switch
+        {
+            null => null,
+            var other when !other.Name.Equals(Start.Name, StringComparison.OrdinalIgnoreCase) =>
+                Conflict(Start.Id, "belongs to another workflow"),
+            { Cancel: not CancelStage.None } canceled when !canceled.Status.IsEnded() =>
+                Conflict(Start.Id, "is being canceled: try again when it has ended"),
+            var earlier => InstanceRemoval.ObstacleOf(context.Store, earlier) is { } obstacle
+                ? Conflict(Start.Id, $"exists already, and {obstacle}")
+                : null,
+        };
+
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Start.Id, Start.ToEvent(), Start.Hub) ? 1 : 0;
 }
 
 internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation

@@ -28,6 +28,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
         Index = new(context, Totals);
         Retention = new(this);
         Inboxes = new(this);
+        StateWaits = new(this);
         Lifecycle = rules.Lifecycle(this);
         Entities = rules.EntityMail(this);
         Activities = rules.Activities(this);
@@ -70,6 +71,8 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     public Outages Outages { get; }
 
     public Inboxes Inboxes { get; }
+
+    public StateWaits StateWaits { get; }
 
     public Lifecycle Lifecycle { get; }
 

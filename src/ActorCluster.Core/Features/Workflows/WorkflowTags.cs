@@ -42,10 +42,22 @@ internal static class WorkflowTags
     /// <summary>The node puts this one on a commit in a named space, because the rules do not know their space.</summary>
     public const string Space = "actorcluster.space";
 
+    /// <summary>On a wait for a state: the key of its stream.</summary>
+    public const string Stream = "actorcluster.stream";
+
+    /// <summary>On a wait for a state: its deadline, in milliseconds since 1970.</summary>
+    public const string Deadline = "actorcluster.deadline-ms";
+
+    /// <summary>On a look: the version of the stream that it has seen.</summary>
+    public const string Seen = "actorcluster.seen-version";
+
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";
 
     private const long MaxTimeoutMs = 3650 * 86_400_000L;
+
+    /// <summary>The end of the year 9999.</summary>
+    private const long MaxUnixMs = 253_402_300_800_000;
 
     /// <summary>Empty if the event lacks the tag.</summary>
     public static string Tag(this WorkflowEvent item, string tag) => item.Tags?.GetValueOrDefault(tag) ?? "";
@@ -55,6 +67,14 @@ internal static class WorkflowTags
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms > 0 ? Math.Min(ms, MaxTimeoutMs)
         : null;
 
+    /// <summary>0 if the wait has no deadline, and null if its value is invalid.</summary>
+    public static long? DeadlineUnixMs(this WorkflowEvent wait) => wait.Tags?.ContainsKey(Deadline) != true ? 0
+        : NumberIn(wait, Deadline) is > 0 and <= MaxUnixMs and var unixMs ? unixMs
+        : null;
+
+    /// <summary>Null if the tag is missing or invalid.</summary>
+    public static long? SeenVersion(this WorkflowEvent look) => NumberIn(look, Seen);
+
     /// <summary>Whether a scope is the other one, or inside it.</summary>
     public static bool IsWithin(string scope, string outer) =>
         outer != "" && (scope == outer || scope.StartsWith(outer + "/", StringComparison.Ordinal));
@@ -63,4 +83,7 @@ internal static class WorkflowTags
 
     public static WorkflowEvent InHub(this WorkflowEvent message, string hub) =>
         hub == "" ? message : message with { Tags = new Dictionary<string, string> { [Hub] = hub } };
+
+    private static long? NumberIn(WorkflowEvent item, string tag) =>
+        long.TryParse(item.Tag(tag), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

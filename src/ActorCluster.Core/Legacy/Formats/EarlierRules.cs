@@ -70,6 +70,12 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The state does not record its last purge of a workflow instance.</summary>
     public bool OmitsLastPurge => agreedFormat < LogFormat.Services;
 
+    /// <summary>A workflow's wait for a state is an activity like any other.</summary>
+    public bool KnowsNoStateWaits => agreedFormat < LogFormat.DeclaredOutcomes;
+
+    /// <summary>An instance that continues as new keeps its version, whatever its defaults.</summary>
+    public bool ContinuesInOwnVersion => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

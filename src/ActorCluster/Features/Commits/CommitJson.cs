@@ -44,8 +44,7 @@ internal static class CommitJson
         {
             StreamConditions = Items<StreamConditionBody, RequireStreamVersion>(body, "streamConditions", (item, _) =>
                 new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), JsonBodies.Number(item, "version", 0, long.MaxValue))),
-            Raises = Items<RaiseEventBody, RaiseWorkflowEvent>(body, "raiseEvents", (item, _) =>
-                new(JsonBodies.Text(item, "id"), JsonBodies.Text(item, "name"), JsonBodies.Optional(item, "data")?.GetRawText())),
+            Raises = Items<RaiseEventBody, RaiseWorkflowEvent>(body, "raiseEvents", (item, _) => RaiseOf(item)),
             Cancellations = Items<CancelDelayedBody, CancelDelayed>(body, "cancelDelayed", (item, _) => CancellationOf(item)),
             WorkflowCancels = Items<CancelWorkflowBody, CancelWorkflow>(body, "cancelWorkflows", (item, _) =>
                 ParsedCommit.CancelOf(JsonBodies.Text(item, "id"), TypedBodies.Read<CancelWorkflowBody>(item).Reason)),
@@ -122,6 +121,12 @@ internal static class CommitJson
             (int)JsonBodies.Number(item, "delivery", 1, int.MaxValue));
     }
 
+    private static RaiseWorkflowEvent RaiseOf(JsonElement item) =>
+        new(JsonBodies.Text(item, "id"), JsonBodies.Text(item, "name"), JsonBodies.Optional(item, "data")?.GetRawText())
+        {
+            IsOptional = TypedBodies.Read<RaiseEventBody>(item).IfRunning == true,
+        };
+
     private static CancelDelayed CancellationOf(JsonElement item)
     {
         var type = JsonBodies.Optional(item, "type") is null ? "" : JsonBodies.Text(item, "type");
@@ -142,7 +147,7 @@ internal static class CommitJson
 
     private static StartWorkflow WorkflowStartOf(CommitWorkflowBody body, string fallbackId) => ParsedCommit.StartOf(
         body.Id ?? fallbackId, body.Name, body.Input?.GetRawText(), body.Version,
-        Core.TraceContext.Parse(body.Traceparent, body.Tracestate));
+        Core.TraceContext.Parse(body.Traceparent, body.Tracestate), body.Anew == true);
 
     /// <summary>A malformed trace is ignored, as it is in a header.</summary>
     private static Core.TraceContext? TraceOf(JsonElement item)

@@ -42,7 +42,10 @@ internal static class CommitMessage
         StreamConditions = Items("streamConditions", request.StreamConditions, stream =>
             new RequireStreamVersion(NotEmpty(stream.Topic, "topic"), NotEmpty(stream.Key, "key"), Within(stream.Version, "version"))),
         Raises = Items("raiseEvents", request.RaiseEvents, raise =>
-            new RaiseWorkflowEvent(NotEmpty(raise.Id, "id"), NotEmpty(raise.Name, "name"), Given(raise.Data, "data")?.ToStringUtf8())),
+            new RaiseWorkflowEvent(NotEmpty(raise.Id, "id"), NotEmpty(raise.Name, "name"), Given(raise.Data, "data")?.ToStringUtf8())
+            {
+                IsOptional = raise.IfRunning,
+            }),
         Cancellations = Items("cancelDelayed", request.CancelDelayed, delayed =>
             new CancelDelayed(NotEmpty(delayed.Topic, "topic"), NotEmpty(delayed.Key, "key"), delayed.Type)),
         WorkflowCancels = Items("cancelWorkflows", request.CancelWorkflows, cancel =>
@@ -129,7 +132,7 @@ internal static class CommitMessage
     {
         var start = ParsedCommit.StartOf(
             wire.Id, wire.Name, Given(wire.Input, "input")?.ToStringUtf8(), wire.HasVersion ? wire.Version : null,
-            Core.TraceContext.Parse(wire.Traceparent, wire.Tracestate));
+            Core.TraceContext.Parse(wire.Traceparent, wire.Tracestate), wire.Anew);
         return wire.Tags.Count == 0 ? start : start with { Tags = wire.Tags };
     }
 

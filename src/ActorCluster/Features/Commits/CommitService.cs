@@ -11,6 +11,7 @@ using ActorCluster.Workflows;
 using CommitResponse = ActorCluster.Client.Wire.Commits.CommitResponse;
 using Forgotten = ActorCluster.Client.Wire.Commits.Forgotten;
 using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
+using StartAnew = ActorCluster.Core.Workflows.StartAnew;
 
 namespace ActorCluster.Commits;
 
@@ -108,7 +109,7 @@ internal sealed class CommitService(
             .. commit.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
             .. commit.Forgets.Select(each => WireOperations.Of(LogKind.Forget, each.Encode().Span)),
             .. commit.Starts.Select(start => new Operation { StartSaga = start }),
-            .. commit.WorkflowStarts.Select(WorkflowCommands.ToWire),
+            .. commit.WorkflowStarts.Select(start => WorkflowCommands.ToWire(start.Replaces == default ? start : new StartAnew(start))),
             .. commit.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),
             .. commit.WorkflowCancels.Select(WorkflowCommands.ToWire),
             .. commit.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),

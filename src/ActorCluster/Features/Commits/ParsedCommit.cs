@@ -10,6 +10,7 @@ using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
 using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
 using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
+using WorkflowStatuses = ActorCluster.Core.Workflows.WorkflowStatuses;
 
 namespace ActorCluster.Commits;
 
@@ -36,9 +37,10 @@ internal sealed record ParsedCommit(
     public long NextTicket { get; init; }
 
     /// <summary>Without a trace of its own, the workflow continues the request's.</summary>
-    public static StartWorkflow StartOf(string id, string name, string? input, string? version, Core.TraceContext? trace)
+    public static StartWorkflow StartOf(string id, string name, string? input, string? version, Core.TraceContext? trace, bool isAnew)
     {
-        var start = WorkflowsApi.StartOf(new(name, id, null, version), id) with { Input = input };
+        var replaces = isAnew ? WorkflowStatuses.Ended : default;
+        var start = WorkflowsApi.StartOf(new(name, id, null, version), id) with { Input = input, Replaces = replaces };
         return trace is { } own ? start with { Trace = new(own.Parent, own.State) } : start;
     }
 

@@ -5,10 +5,14 @@ using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Services;
 
-/// <summary>The registry of services, and the owners of names. One kind carries all their operations.</summary>
+/// <summary>The registry of services, and the owners of names. All their operations share one coding.</summary>
 internal sealed class ServiceKinds : IOperationSet
 {
-    public IEnumerable<DeclaredKind> Kinds => [new HandCodedKind<ServiceOperation>(LogKind.Service, ServiceCoding.Decode, CostOf)];
+    public IEnumerable<DeclaredKind> Kinds =>
+    [
+        new HandCodedKind<ServiceOperation>(LogKind.Service, ServiceCoding.Decode, CostOf),
+        new HandCodedKind<ServiceOperation>(LogKind.KeepCanceled, ServiceCoding.Decode, CostOf),
+    ];
 
     public AuditedChange? Describe(Core.Operation operation) => null;
 

@@ -83,6 +83,6 @@ internal sealed class ServiceLog(IReplica replica, Func<int, CancellationToken, 
     private Task<Answer> SubmitAsync(ServiceOperation operation, CancellationToken cancellation)
     {
         var content = new ReadOnlySequence<byte>(ServiceCoding.Encode(operation));
-        return replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), LogKind.Service, content), cancellation);
+        return replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ServiceCoding.KindOf(operation), content), cancellation);
     }
 }

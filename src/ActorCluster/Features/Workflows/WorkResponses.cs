@@ -41,7 +41,7 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.Encode(operation));
+    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.KindOf(operation), WorkflowCoding.Encode(operation));
 
     private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
     {
@@ -51,7 +51,7 @@ internal sealed class WorkResponses(WorkflowService service)
         {
             try
             {
-                await SubmitAsync(whole, waitsForRoom: response.NextTurn is null);
+                await SubmitAsync(WorkflowCoding.KindOf(response), whole, waitsForRoom: response.NextTurn is null);
                 return;
             }
             catch (CommandFailedException full) when (full.Code == Code.NoSpace && response.NextTurn is not null)
@@ -86,12 +86,12 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    private async Task SubmitAsync(ReadOnlyMemory<byte> operation, bool waitsForRoom = true)
+    private async Task SubmitAsync(int kind, ReadOnlyMemory<byte> operation, bool waitsForRoom = true)
     {
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
         for (var attempt = 1; ; attempt++)
         {
-            var failure = (await service.SubmitAsync(operation, CancellationToken.None)).Failure;
+            var failure = (await service.SubmitAsync(kind, operation, CancellationToken.None)).Failure;
             if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
             {
                 return;

@@ -25,6 +25,8 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerLimits, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerDefaults, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkerBreakers, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.StateWaits, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.StartAnew, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -50,6 +52,7 @@ internal sealed class WorkflowKinds : IOperationSet
     {
         GuardedChange change => CostOf(change.Guarded),
         StartWorkflow or StartOrSignal or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },
+        StartAnew anew => CostOf(anew.Start),
         RaiseWorkflowEvent => Data,
         TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
         RetryParkedWork or ResolveWork or ChangeLimit or DismissFailure => SteersWork,

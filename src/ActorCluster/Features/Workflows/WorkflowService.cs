@@ -62,8 +62,8 @@ internal sealed class WorkflowService(
     public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
         SubmitAsync(operations.Select(each => (WorkflowCoding.KindOf(each), WorkflowCoding.Encode(each))), cancellation);
 
-    public Task<Answer> SubmitAsync(ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
-        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), LogKind.Workflow, new ReadOnlySequence<byte>(operation)), cancellation);
+    public Task<Answer> SubmitAsync(int kind, ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
+        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), kind, new ReadOnlySequence<byte>(operation)), cancellation);
 
     public Task<Answer> SubmitAsync(IEnumerable<(int Kind, ReadOnlyMemory<byte> Bytes)> encoded, CancellationToken cancellation) =>
         replica.ExecuteAsync(CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded), cancellation);

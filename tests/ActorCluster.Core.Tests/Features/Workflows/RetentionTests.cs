@@ -32,6 +32,28 @@ public sealed class RetentionTests
         Assert.Equal(long.MaxValue, DueUnixMs(keepEndedMs: 0));
     }
 
+    [Fact]
+    public void A_period_that_covers_canceled_instances_spares_terminated_ones_and_those_with_a_problem()
+    {
+        Run("canceled", Timer(0, long.MaxValue));
+        Run("terminated", Timer(0, long.MaxValue));
+        Run("unclean", Activity(0, WorkflowNames.Stuck));
+        _rig.Start("unbegun");
+        Array.ForEach(["canceled", "unclean", "unbegun"], id => _rig.Do(new CancelWorkflow(id, null)));
+        Array.ForEach(["canceled", "unclean"], id => _rig.Turn(id, Failed("Canceled", "it was canceled")));
+        _rig.Do(new TerminateWorkflow("terminated", null));
+
+        Keep("flow", Day);
+        Assert.Equal("canceled terminated unbegun unclean", Pass(2 * Day));
+        Keep("flow", Day, coversCanceled: true);
+        Assert.Equal("terminated unclean", Pass(Minute));
+
+        Keep("flow", Day);
+        _rig.Start("later");
+        _rig.Do(new CancelWorkflow("later", null));
+        Assert.Equal("later terminated unclean", Pass(2 * Day));
+    }
+
     [Theory]
     [InlineData(0, false)]
     [InlineData(90 * Day, true)]
@@ -174,9 +196,10 @@ public sealed class RetentionTests
         Assert.Equal(1, rig.Pass(2, keepEndedMs: 1));
     }
 
-    private void Keep(string name, long periodMs, string hub = "")
+    private void Keep(string name, long periodMs, string hub = "", bool coversCanceled = false)
     {
-        var declaration = ServiceCoding.Encode(new KeepWorkflows([new(NameKind.Workflow, hub, name)], periodMs));
+        var declaration = ServiceCoding.Encode(
+            new KeepWorkflows([new(NameKind.Workflow, hub, name)], periodMs) { CoversCanceled = coversCanceled });
         Assert.Null(_rig.Apply(ServiceCoding.Decode(declaration)).Rejection);
     }
 

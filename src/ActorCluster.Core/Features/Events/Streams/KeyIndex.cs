@@ -182,6 +182,7 @@ internal sealed class KeyIndex(Topic topic)
         if (offsets.Length > 0)
         {
             Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), VersionOf(key) + 1);
+            topic.Store.Watches.NoteChange(topic.Name, key);
         }
 
         NoteUnshortened(key);
@@ -204,6 +205,7 @@ internal sealed class KeyIndex(Topic topic)
             Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened, EventTables.ErasureFeed];
             Array.ForEach(all, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
+            topic.Store.Watches.NoteDeletion(topic.Name);
         }
     }
 
@@ -252,6 +254,7 @@ internal sealed class KeyIndex(Topic topic)
     {
         EraseWithCopies(key, offsets, noted: []);
         topic.Compactor.Erase(key, offsets);
+        topic.Store.Watches.NoteChange(topic.Name, key);
         topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.Entries, KeyOf(key)));
         foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
         {
@@ -266,6 +269,7 @@ internal sealed class KeyIndex(Topic topic)
     {
         IndexedThrough = added.Offset.Value;
         AddTo(Store, added);
+        topic.Store.Watches.NoteChange(topic.Name, added.Key);
     }
 
     private void AddTo(IStore rows, Event added)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Circuits;
@@ -9,7 +10,7 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// <summary>
 /// Moves work items between their states. Workers are part of the replicated state, so an item is leased in the entry that makes it
 /// ready or that frees a slot. Between operations, an item is in exactly one of: a queue, a worker's slots, the timers, the parked items,
-/// or waiting for a child.
+/// or waiting for a child or a stream.
 /// </summary>
 internal class Dispatcher
 {
@@ -158,6 +159,8 @@ internal class Dispatcher
 
     public void AwaitChild(WorkItem item) => Write(item with { State = WorkState.AwaitingChild });
 
+    public void AwaitStream(WorkItem item) => Write(Detach(item) with { State = WorkState.AwaitingStream });
+
     public void Park(WorkItem item, string reason)
     {
         Write(Detach(item) with { State = WorkState.Parked, Reason = reason, SinceUnixMs = SinceOf(item) });
@@ -184,9 +187,14 @@ internal class Dispatcher
         {
             _store.Delete(WorkflowTables.Payloads, key);
         }
+
+        if (item.Stream is { } stream)
+        {
+            _context.Get<EventStore>().Watches.Remove(stream.Topic, stream.Key, stream.Round, key);
+        }
     }
 
-    /// <summary>Saves an item that stays with its worker, or stays given up.</summary>
+    /// <summary>Saves an item that stays in its state: with its worker, given up, or waiting for a stream.</summary>
     public void Update(WorkItem item)
     {
         if (item.State == WorkState.Leased)

@@ -31,6 +31,9 @@ internal enum WorkState : byte
 
     /// <summary>A step that has its result, although an attempt may still run. Its compensations must come after that attempt.</summary>
     GivenUp,
+
+    /// <summary>A wait for a state without a deadline, or after it. Before its deadline, a wait is delayed.</summary>
+    AwaitingStream,
 }
 
 /// <summary>Why an item's last attempt gave no result, or why it has had none. The numbers are stored.</summary>
@@ -81,6 +84,13 @@ internal enum ReplayCheck : byte
 
     /// <summary>Its worker has just replayed the history without asking for a commit.</summary>
     Passed,
+}
+
+/// <summary>The stream whose state a step waits for.</summary>
+internal sealed record AwaitedStream(string Topic, string Key)
+{
+    /// <summary>The last round of <see cref="Events.Streams.StreamWatches"/> in which the wait has watched it; 0 for none.</summary>
+    public long Round { get; init; }
 }
 
 /// <summary>Something that an instance or an entity waits for.</summary>
@@ -193,6 +203,9 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
 
     /// <summary>Whether the activity has the tag <see cref="WorkflowTags.Fallback"/>, and has never been leased.</summary>
     public bool MayFallBack { get; init; }
+
+    /// <summary>Null unless it is a wait for a state.</summary>
+    public AwaitedStream? Stream { get; init; }
 
     public bool IsBlocked => BlockedSinceUnixMs != 0;
 

@@ -23,6 +23,7 @@ internal static class WorkItemCoding
             IsSuspect = reader.Flag(),
             Reason = reader.Text(),
         };
+        item = item.Kind == WorkKind.Wait ? item with { Stream = new(reader.Text(), reader.Text()) { Round = reader.Number() } } : item;
         item = reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
         item = reader.IsAtEnd ? item : ReadRareFields(item, ref reader);
         return reader.IsAtEnd ? item : item with { IsRetry = reader.Flag(), MayFallBack = reader.Flag() };
@@ -39,6 +40,13 @@ internal static class WorkItemCoding
         writer.Numbers(item.Losses, item.Abandons);
         writer.Flag(item.IsSuspect);
         writer.Text(item.Reason);
+        if (item.Stream is { } stream)
+        {
+            writer.Text(stream.Topic);
+            writer.Text(stream.Key);
+            writer.Number(stream.Round);
+        }
+
         var optionalFrom = writer.Length;
         WriteOptionalFields(writer, item);
         var rareFrom = writer.Length;

@@ -27,7 +27,7 @@ internal sealed class CleanupSteps
         var retries = new OpenSteps(before);
         var results = history.Where(IsResult).ToLookup(IdOf);
         Dictionary<(string?, string?, string?), Step> failed = [];
-        foreach (var action in history.Where(each => each.IsAction))
+        foreach (var action in history.Where(each => each.IsAction && Rules.StateWaits.StreamOf(each) is null))
         {
             var step = new Step(action, results[IdOf(action)].LastOrDefault());
             var isLater = instance.Cancel >= CancelStage.Interrupted && action.TaskId >= instance.FirstTaskAfterCancel;

@@ -10,6 +10,7 @@ internal enum WaitKind
     Activity,
     Retry,
     Child,
+    State,
     Event,
     Timer,
     Cleanup,
@@ -57,6 +58,9 @@ internal sealed record Wait(WaitKind Kind, string Text)
 
     /// <summary>The ID of the child or the entity.</summary>
     public string? Target { get; init; }
+
+    /// <summary>The stream whose state a step waits for.</summary>
+    public Dispatch.AwaitedStream? Stream { get; init; }
 
     /// <summary>The instance that has locked the entity.</summary>
     public string? LockHolder { get; init; }

@@ -92,6 +92,13 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
                 };
             case WorkKind.Timer:
                 return new(WaitKind.Timer, WaitText.Timer) { SinceUnixMs = item.SinceUnixMs, UntilUnixMs = item.Number };
+            case WorkKind.Wait:
+                return new(WaitKind.State, WaitText.State(item.Stream!))
+                {
+                    Stream = item.Stream,
+                    SinceUnixMs = item.SinceUnixMs,
+                    UntilUnixMs = item.Number,
+                };
             case WorkKind.Child:
                 var action = steps.ActionOf(item.Key.TaskId);
                 var isDeadlock = _deadlocks.Blocks(instance, item.Name);

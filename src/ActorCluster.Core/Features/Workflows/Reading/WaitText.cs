@@ -56,6 +56,8 @@ internal sealed class WaitText(bool hidesOthers)
         };
     }
 
+    public static string State(AwaitedStream stream) => $"a state of stream '{Cut(stream.Key)}' in topic '{stream.Topic}'";
+
     public static string Stalled(WorkItem turn) => $"a worker with a fix: {Cut(turn.LastError)}";
 
     public static string Failure(WorkflowFailure? failure) => $"an operator to rewind, dismiss or purge it after {Error(failure)}";

@@ -60,10 +60,10 @@ internal sealed class Instance(string id, string name)
 
     public long Rewinds { get; set; }
 
-    /// <summary>The execution's activities and children that have no result yet.</summary>
+    /// <summary>The execution's activities, children and waits for states that have no result yet.</summary>
     public long OpenTasks { get; set; }
 
-    /// <summary>Whether the execution has had timers or children, which its end must remove.</summary>
+    /// <summary>Whether the execution has had timers, children or waits for states, which its end must remove.</summary>
     public bool HasWaits { get; set; }
 
     /// <summary>Whether the inbox has more than results of activities and children.</summary>

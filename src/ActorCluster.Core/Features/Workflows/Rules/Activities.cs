@@ -30,6 +30,16 @@ internal class Activities(WorkflowStore workflows)
             return;
         }
 
+        if (!workflows.Context.Earlier.KnowsNoStateWaits && StateWaits.StreamOf(action) is { } stream)
+        {
+            if ((RefusalOf(instance, action)?.Failure ?? workflows.StateWaits.Begin(instance, action, stream)) is { } refusal)
+            {
+                workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, Failed(refusal) with { TaskId = action.TaskId });
+            }
+
+            return;
+        }
+
         var result = ResultWithoutAttempt(instance, action, turn) ?? (Work.Circuits.Refuse(item) is { } open ? Failed(open) : null);
         var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))

@@ -135,6 +135,10 @@ internal sealed class Cancellation(WorkflowStore workflows)
             {
                 workflows.Activities.Close(workflows.CanceledAttempts.Await(item), Activities.Failed(FailureOf(instance)));
             }
+            else if (item is { Kind: WorkKind.Wait, Undoes: "" })
+            {
+                workflows.Inboxes.Resolve(item, Activities.Failed(FailureOf(instance)));
+            }
             else if (IsCancelableChild(item))
             {
                 _requests.Enqueue((item.Name, instance.CancelReason));

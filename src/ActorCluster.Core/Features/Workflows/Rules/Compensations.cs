@@ -77,8 +77,9 @@ internal sealed class Compensations(WorkflowStore workflows)
         }
     }
 
-    private static bool IsForWorker(WorkflowEvent item) =>
-        item is { Kind: WorkflowEventKind.ActivityScheduled, Name: not (WorkflowNames.Commit or WorkflowNames.Stuck) };
+    private bool IsForWorker(WorkflowEvent item) =>
+        item is { Kind: WorkflowEventKind.ActivityScheduled, Name: not (WorkflowNames.Commit or WorkflowNames.Stuck) }
+        && (workflows.Context.Earlier.KnowsNoStateWaits || StateWaits.StreamOf(item) is null);
 
     private static bool IsStepOf(WorkItem compensation, WorkItem step) =>
         step.Key.ExecutionId == compensation.Key.ExecutionId && WorkflowTags.IsWithin(step.Scope, compensation.Undoes);

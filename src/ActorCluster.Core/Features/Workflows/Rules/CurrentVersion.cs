@@ -10,6 +10,9 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal static class CurrentVersion
 {
+    /// <summary>From these <see cref="Instance.Defaults"/> on, a continue-as-new counts as such a start.</summary>
+    public const int ContinuedFrom = 11;
+
     public static void Assign(WorkflowStore workflows, Instance instance, WorkItem firstTurn)
     {
         var newest = workflows.Work.FindWorker(firstTurn.Worker)!.NewestVersionOf(WorkKind.Turn, instance.Name);

@@ -25,7 +25,8 @@ internal sealed class Inboxes(WorkflowStore workflows)
     public void Deliver(Instance instance, WorkflowEvent message)
     {
         instance.Inbox.Add(workflows.Store, message);
-        instance.HasUrgentEvents |= message.Kind is not (WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted);
+        instance.HasUrgentEvents |=
+            message.Kind is not (WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted or WorkflowEventKind.LookDue);
         Wake(instance);
     }
 
@@ -42,7 +43,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
         }
     }
 
-    /// <summary>Removes an activity, timer or child, and delivers its result.</summary>
+    /// <summary>Removes an activity, timer, wait or child, and delivers its result.</summary>
     public void Resolve(WorkItem item, WorkflowEvent result)
     {
         WorkflowInvariants.CheckResult(workflows.Work, item);

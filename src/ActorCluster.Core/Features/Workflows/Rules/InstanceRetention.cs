@@ -8,8 +8,8 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
-/// Purges ended instances after their period. A completed one has the period that its service declares, and any other has the node's
-/// <c>keep-ended</c>. Each period has a sweep, which follows the ended instances at that distance, and so needs no index of its own.
+/// Purges ended instances after their period. A service can declare one for its completed and canceled instances, and any other has the
+/// node's <c>keep-ended</c>. Each period has a sweep, which follows the ended instances at that distance, and so needs no index of its own.
 /// <code>
 /// a (30 days) and b (90 days) end together   the sweep of 30 days purges a and passes b; that of 90 days purges b
 /// c (30 days) has a problem                  the sweep spares it, and a timer looks at it again each day
@@ -175,7 +175,12 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
         /// <summary>0 for ever.</summary>
         public long PeriodMsOf(Instance instance, IStoreReader rows) => DeclaredMsOf(instance, rows) ?? KeepEndedMs;
 
-        public long? DeclaredMsOf(Instance instance, IStoreReader rows) =>
-            instance.Status == WorkflowStatus.Completed ? Declared.PeriodMsOf(rows, instance.Hub, instance.Name) : null;
+        public long? DeclaredMsOf(Instance instance, IStoreReader rows) => instance switch
+        {
+            { Status: WorkflowStatus.Completed } => Declared.PeriodMsOf(rows, instance.Hub, instance.Name, isCanceled: false),
+            { Status: WorkflowStatus.Terminated, Cancel: not CancelStage.None } =>
+                Declared.PeriodMsOf(rows, instance.Hub, instance.Name, isCanceled: true),
+            _ => null,
+        };
     }
 }

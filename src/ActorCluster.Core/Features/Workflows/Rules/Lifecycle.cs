@@ -50,7 +50,11 @@ internal class Lifecycle(WorkflowStore workflows)
     }
 
     /// <summary>Activities of the old execution still run, but their results are dropped. External events pass to the new one.</summary>
-    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack)
+    /// <param name="instance">The instance.</param>
+    /// <param name="action">Its continue-as-new.</param>
+    /// <param name="handedBack">The events that the code has not read.</param>
+    /// <param name="worker">The worker of the last turn. Its defaults count, because they are probably those of the new execution.</param>
+    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack, Worker worker)
     {
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
         var carried = InOrderOfArrival(instance, handedBack, unread);
@@ -62,6 +66,8 @@ internal class Lifecycle(WorkflowStore workflows)
         CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
         workflows.Index.Remove(instance);
+        instance.TakesCurrentVersion = !workflows.Context.Earlier.ContinuesInOwnVersion && instance.FollowsWorkersVersions
+            && string.IsNullOrEmpty(action.Version) && instance.DefaultsOn(worker, workflows.Instances.Find) >= CurrentVersion.ContinuedFrom;
         BeginExecution(instance, start with
         {
             Data = action.Data,
@@ -272,7 +278,7 @@ internal class Lifecycle(WorkflowStore workflows)
     {
         if (instance.HasWaits)
         {
-            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child)
+            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child or WorkKind.Wait)
                 .ForEach(workflows.Work.Remove);
             instance.HasWaits = false;
         }

@@ -19,7 +19,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
-        if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response)))
+        if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response))
+            && (refusal is not null || HasDueLooks(lease, response)))
         {
             RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
         }
@@ -34,7 +35,12 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         var parts = new TurnResponse(response, now);
         var end = parts.End;
         var actions = parts.Actions;
-        List<WorkflowEvent> read = [StartOf(lease), .. messages.ConvertAll(RetryDecisions.RemoveFrom)];
+        var dueLooks = messages.FindAll(StateWaits.IsLookDue);
+        messages.RemoveAll(StateWaits.IsLookDue);
+
+        // A turn that has only looked at states leaves no trace in the history.
+        var onlyLooks = dueLooks.Count > 0 && messages.Count == 0 && actions.Count == 0 && end is null;
+        List<WorkflowEvent> read = onlyLooks ? [] : [StartOf(lease), .. messages.ConvertAll(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         instance.TakesCurrentVersion = false;
         instance.Defaults = instance.DefaultsOn(worker, workflows.Instances.Find);
@@ -42,6 +48,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         {
             instance.History.Append(store, read);
             workflows.Lifecycle.Fail(instance, failure);
+            workflows.StateWaits.AskAgain(instance, dueLooks);
             return;
         }
 
@@ -63,6 +70,11 @@ internal class Turn(WorkflowStore workflows, Instance instance)
             Perform(action, state, parts);
         }
 
+        if (instance.HasWaits)
+        {
+            workflows.StateWaits.Record(instance, lease, dueLooks, parts);
+        }
+
         end ??= output is null ? null : EndAfterCommit(lease, parts, output);
         if (lease.State == WorkState.Leased)
         {
@@ -70,7 +82,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         }
 
         var failsAgain = end?.Status == WorkflowStatus.Failed && actions is [] && messages is [{ Kind: WorkflowEventKind.Rewound }];
-        Conclude(failsAgain ? workflows.NewRewind().EndWithoutProgress(end!) : end, parts);
+        Conclude(failsAgain ? workflows.NewRewind().EndWithoutProgress(end!) : end, parts, worker);
     }
 
     /// <summary>Checks the names and IDs in an action of a workflow or an entity.</summary>
@@ -134,6 +146,18 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     private static WorkflowEvent ForHistory(WorkflowEvent action) =>
         action is { Commit: null, Failure: null } ? action : action with { Commit = null, Failure = null };
 
+    /// <summary>Blocks a turn that has left out a look, because that wait would miss its wake-up.</summary>
+    private bool HasDueLooks(WorkItem lease, IReadOnlyList<WorkflowEvent> response)
+    {
+        if (workflows.StateWaits.FindSkipped(instance, lease, response) is not { } task || new TurnResponse(response, 0).End is not null)
+        {
+            return true;
+        }
+
+        workflows.Blocked.Block(lease, $"the worker has not looked at the state that action {task} waits for");
+        return false;
+    }
+
     /// <summary>Records the turn that would read the commit's success. Returns null if the code must read anything else.</summary>
     private WorkflowEvent? EndAfterCommit(WorkItem lease, TurnResponse response, string output)
     {
@@ -148,7 +172,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         return new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Completed, Data = output == "" ? null : output };
     }
 
-    private void Conclude(WorkflowEvent? end, TurnResponse response)
+    private void Conclude(WorkflowEvent? end, TurnResponse response, Worker worker)
     {
         var isCanceled = instance.Cancel != CancelStage.None;
         switch (end)
@@ -160,7 +184,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
                 workflows.Lifecycle.End(instance, end);
                 break;
             case { Kind: WorkflowEventKind.Continued }:
-                workflows.Lifecycle.Continue(instance, end, response.CarriedOver);
+                workflows.Lifecycle.Continue(instance, end, response.CarriedOver, worker);
                 break;
             case null when isCanceled:
                 new Cancellation(workflows).AfterTurn(instance, response.Actions);

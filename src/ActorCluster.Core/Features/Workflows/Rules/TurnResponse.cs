@@ -19,6 +19,9 @@ internal sealed class TurnResponse
                 case { Kind: WorkflowEventKind.CarriedOver }:
                     CarriedOver.Add(item);
                     break;
+                case { Kind: WorkflowEventKind.Looked }:
+                    Looks.Add(item);
+                    break;
                 case { Kind: WorkflowEventKind.CustomStatus }:
                     CustomStatus = item;
                     break;
@@ -33,6 +36,9 @@ internal sealed class TurnResponse
 
     /// <summary>The external events for the next execution.</summary>
     public List<WorkflowEvent> CarriedOver { get; } = [];
+
+    /// <summary>See <see cref="StateWaits"/>.</summary>
+    public List<WorkflowEvent> Looks { get; } = [];
 
     /// <summary>The end of the instance, or its continue-as-new.</summary>
     public WorkflowEvent? End { get; }

@@ -12,15 +12,15 @@ internal static class WorkflowTimes
     private const int TimersPerEntry = 1000;
 
     public static long DueUnixMs(WorkflowStore workflows, long keepEndedMs) => Math.Min(
-        workflows.Blocked.IsWaking || workflows.Index.IsBehind ? 0 : workflows.Work.DueUnixMs,
+        workflows.Blocked.IsWaking || workflows.StateWaits.IsWaking || workflows.Index.IsBehind ? 0 : workflows.Work.DueUnixMs,
         workflows.Retention.DueUnixMs(keepEndedMs));
 
-    /// <summary>Returns how many timers, leases, blocked turns and ended instances were due.</summary>
+    /// <summary>Returns how many timers, leases, blocked turns, waits and ended instances were due.</summary>
     public static int Advance(WorkflowStore workflows, long keepEndedMs)
     {
         var count = workflows.Work.Workers.Sum(workflows.Activities.TimeOut);
         count += workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue) + workflows.Blocked.ContinueWaking();
-        count += workflows.Work.Limits.Advance();
+        count += workflows.Work.Limits.Advance() + workflows.StateWaits.ContinueWaking();
         count += workflows.Work.Circuits.RefuseQueued((item, refusal) => workflows.Activities.Close(item, Activities.Failed(refusal)));
         var commits = new TurnCommits(workflows.Context);
         foreach (var due in workflows.Work.Due(TimersPerEntry))
@@ -76,6 +76,10 @@ internal static class WorkflowTimes
             case WorkKind.Timer:
                 WorkflowInvariants.CheckTimer(due, workflows.NowUnixMs);
                 workflows.Inboxes.Resolve(due, new(WorkflowEventKind.TimerFired) { DueUnixMs = due.Number });
+                return true;
+            case WorkKind.Wait:
+                WorkflowInvariants.CheckTimer(due, workflows.NowUnixMs);
+                workflows.StateWaits.PassDeadline(due);
                 return true;
             case WorkKind.ScheduledMessage:
                 var message = workflows.Store.Payload(due.Key.Encode())!;

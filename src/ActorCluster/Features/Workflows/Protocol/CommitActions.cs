@@ -6,6 +6,7 @@ using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Events;
 using ActorCluster.Grpc;
 using ActorCluster.Kv;
@@ -74,6 +75,25 @@ internal sealed class CommitActions(
         catch (FormatException wrong)
         {
             return action with { Failure = WorkflowFailure.Permanent("invalid", wrong.Message) };
+        }
+        catch (AccessRefusedException refusal) when (refusal.Code == Client.Wire.GrpcStatusCode.PermissionDenied)
+        {
+            return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
+        }
+    }
+
+    /// <summary>A wait for a state tells when its stream changes, so it needs the permission to read that. Other events pass.</summary>
+    public async ValueTask<WorkflowEvent> AuthorizeWaitAsync(WorkflowEvent action, UnaryCall call)
+    {
+        if (StateWaits.StreamOf(action) is not { } stream)
+        {
+            return action;
+        }
+
+        try
+        {
+            await gate.CheckAsync(call, caller => AuthorizeAsync(caller, [], [new(stream.Topic, stream.Key, Version: 0)]));
+            return action;
         }
         catch (AccessRefusedException refusal) when (refusal.Code == Client.Wire.GrpcStatusCode.PermissionDenied)
         {

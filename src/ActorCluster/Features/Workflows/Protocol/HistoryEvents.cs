@@ -1,6 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rules;
+using Google.Protobuf.WellKnownTypes;
 using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
@@ -12,7 +13,8 @@ internal static class HistoryEvents
 {
     /// <summary>The rules suspend and rewind by themselves. A worker that saw those events would do it again.</summary>
     public static IEnumerable<P.HistoryEvent> ForWorker(IEnumerable<WorkflowEvent> events, P.OrchestrationInstance instance) =>
-        events.Where(each => each.Kind is not (Kind.Suspended or Kind.Resumed or Kind.Rewound)).Select(each => ToWire(each, instance));
+        events.Where(each => each.Kind is not (Kind.Suspended or Kind.Resumed or Kind.Rewound or Kind.LookDue))
+            .Select(each => ToWire(each, instance));
 
     public static P.WorkItem ToWire(LeasedItem item)
     {
@@ -25,6 +27,12 @@ internal static class HistoryEvents
                 if (item.New.Any(Cancellation.IsEarlierNotice))
                 {
                     wire.OrchestratorRequest.Properties[WorkerProtocol.EarlierCancel] = new() { BoolValue = true };
+                }
+
+                if (item.New.Any(StateWaits.IsLookDue))
+                {
+                    var steps = item.New.Where(StateWaits.IsLookDue).Select(each => Value.ForNumber(each.TaskId));
+                    wire.OrchestratorRequest.Properties[WorkerProtocol.DueLooks] = Value.ForList([.. steps]);
                 }
 
                 break;

@@ -1,10 +1,12 @@
 using System.Text.Json;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
+using ActorCluster.Hosting;
 using ActorCluster.Services;
 using Microsoft.AspNetCore.Http;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -57,7 +59,10 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
     {
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
-        _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs);
+        _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs)
+        {
+            CoversCanceled = identity.KeepCompletedMs > 0 && new NewDefaults((ReleaseDefaults)identity.Defaults).ExpiresCanceledWorkflows,
+        };
         await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
         var isSupported = await log.IsSupportedAsync(cancellation);
         _admission = new(ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served), isSupported);

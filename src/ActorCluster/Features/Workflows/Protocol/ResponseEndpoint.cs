@@ -126,7 +126,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         foreach (var item in response.Events)
         {
             var isCommit = item is { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit };
-            events.Add(isCommit ? await commits.PrepareAsync(item, call) : item);
+            events.Add(isCommit ? await commits.PrepareAsync(item, call) : await commits.AuthorizeWaitAsync(item, call));
         }
 
         return response with { Events = events };

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
@@ -50,6 +51,7 @@ internal static class WorkerActions
 
     private static WorkflowEvent ToCore(P.OrchestratorAction action) => action switch
     {
+        { ScheduleTask: { Name: WorkerProtocol.Look } look } when look.Tags.ContainsKey(WorkflowTags.Seen) => LookOf(look),
         { ScheduleTask: { } task } => new(Kind.ActivityScheduled)
         {
             Name = task.Name,
@@ -74,6 +76,19 @@ internal static class WorkerActions
         { CompleteOrchestration: { } end } => ToCore(end),
         _ => throw new FormatException($"action {action.Id}: {action.OrchestratorActionTypeCase} is not supported"),
     };
+
+    private static WorkflowEvent LookOf(P.ScheduleTaskAction wire)
+    {
+        var look = new WorkflowEvent(Kind.Looked) { Tags = TagsOf(wire.Tags) };
+        if (look.SeenVersion() is null)
+        {
+            throw new FormatException($"the tag {WorkflowTags.Seen} must be the version of a stream");
+        }
+
+        return wire.Tags.TryGetValue(WorkerProtocol.LookError, out var type)
+            ? look with { Failure = WorkflowFailure.Permanent(type, wire.Input ?? "") }
+            : look with { Data = wire.Input };
+    }
 
     private static WorkflowEvent ToCore(P.CompleteOrchestrationAction end) => end.OrchestrationStatus switch
     {

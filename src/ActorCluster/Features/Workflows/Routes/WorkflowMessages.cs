@@ -32,13 +32,14 @@ internal sealed record WorkflowFailureReply(string Type, string Message, string?
 }
 
 /// <summary>What an instance or an entity waits for. <c>Text</c> completes "It waits for", and <c>TaskId</c> names an activity.</summary>
+/// <remarks><c>Topic</c> and <c>Key</c> name the stream of a wait for a state.</remarks>
 internal sealed record WaitReply(
     string Kind, string Text, string? Problem, DateTimeOffset? Since, DateTimeOffset? Until, int? TaskId, string? Activity, string? Target,
-    string? LockHolder)
+    string? LockHolder, string? Topic, string? Key)
 {
     public static WaitReply Of(Wait wait) => new(
         Words.Of(wait.Kind), wait.Text, wait.Problem is { } problem ? Words.Of(problem) : null, TimeOf(wait.SinceUnixMs),
-        TimeOf(wait.UntilUnixMs), wait.TaskId, wait.Activity, wait.Target, wait.LockHolder);
+        TimeOf(wait.UntilUnixMs), wait.TaskId, wait.Activity, wait.Target, wait.LockHolder, wait.Stream?.Topic, wait.Stream?.Key);
 
     public static DateTimeOffset? TimeOf(long unixMs) =>
         unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())) : null;

@@ -4,7 +4,7 @@ import { action, confirmed } from './actions.js';
 import { path, post } from './api.js';
 import { h } from './dom.js';
 import { duration, number, shorten, time, visible } from './format.js';
-import { instanceLink } from './links.js';
+import { instanceLink, streamLink } from './links.js';
 import { badge, field, folded, table } from './parts.js';
 
 export const problems = { parked: 'bad', failed: 'bad', stalled: 'bad', mismatch: 'bad', unserved: 'warn', deadlock: 'bad', retrying: 'warn' };
@@ -73,7 +73,9 @@ function buttonsOf(id, wait, waits) {
   return !wait.target && (wait.problem === 'parked' ? parkedButtons(id, wait.kind) : wait.problem === 'mismatch' && retryButton(id));
 }
 
-const linksOf = ({ target, lockHolder }) => [target, lockHolder].filter(Boolean).map(id => h('div', {}, instanceLink(id)));
+const linksOf = ({ target, lockHolder, topic, key }) => topic
+  ? h('div', {}, streamLink(topic, key))
+  : [target, lockHolder].filter(Boolean).map(id => h('div', {}, instanceLink(id)));
 
 export const waitTable = (id, waits) => table([
   ['Kind', each => problemOf(each) || badge(each.kind, 'busy')],
