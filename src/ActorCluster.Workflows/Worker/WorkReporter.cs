@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Transport;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
