@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Workflows.Waits;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 
@@ -23,6 +24,28 @@ public static class SignalExtensions
         return context.WaitForExternalEvent<T>(NameOf(signal), timeout);
     }
 
+    /// <summary>
+    /// Waits for the first of several signals, and takes only that one. Among signals that have arrived earlier, the first in the list
+    /// wins. Use this instead of <c>Task.WhenAny</c>, whose losing waits stay open, and take later signals that the code never sees.
+    /// </summary>
+    /// <exception cref="ArgumentException">There is no signal.</exception>
+    public static Task<FirstSignal> WaitForFirstSignalAsync(this TaskOrchestrationContext context, params WorkflowSignal[] signals) =>
+        context.WaitForFirstSignalAsync(Timeout.InfiniteTimeSpan, signals);
+
+    /// <summary>Waits for the first of several signals for a limited time. After a timeout, it takes none of them.</summary>
+    /// <inheritdoc cref="WaitForFirstSignalAsync(TaskOrchestrationContext, WorkflowSignal[])" path="/exception"/>
+    public static Task<FirstSignal> WaitForFirstSignalAsync(
+        this TaskOrchestrationContext context, TimeSpan timeout, params WorkflowSignal[] signals)
+    {
+        ArgumentNullException.ThrowIfNull(signals);
+        if (signals.Length == 0 || signals.Contains(null))
+        {
+            throw new ArgumentException("give at least one signal, and no null", nameof(signals));
+        }
+
+        return new SignalChoice(context, [.. signals], Deadlines.After(context, timeout)).RunAsync();
+    }
+
     /// <summary>Sends the signal to another instance. It is dropped if that instance is missing or has ended.</summary>
     public static void SendEvent<T>(this TaskOrchestrationContext context, string instanceId, WorkflowSignal<T> signal, T value)
     {
@@ -43,6 +66,13 @@ public static class SignalExtensions
     {
         ArgumentNullException.ThrowIfNull(commit);
         return commit.RaiseEvent(instanceId, NameOf(signal), value);
+    }
+
+    /// <summary>As <see cref="AtomicCommit.RaiseEventIfRunning"/>. Returns the commit.</summary>
+    public static AtomicCommit RaiseEventIfRunning<T>(this AtomicCommit commit, string instanceId, WorkflowSignal<T> signal, T value)
+    {
+        ArgumentNullException.ThrowIfNull(commit);
+        return commit.RaiseEventIfRunning(instanceId, NameOf(signal), value);
     }
 
     private static string NameOf<T>(WorkflowSignal<T> signal)

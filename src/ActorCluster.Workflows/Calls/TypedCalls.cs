@@ -77,6 +77,14 @@ public static class TypedCalls
         return workflow.Caller.StartWorkflow(workflow.Name.Name, input, id, workflow.Version);
     }
 
+    /// <summary>As <see cref="AtomicCommit.StartWorkflowAnew"/>. Returns the commit.</summary>
+    public static AtomicCommit StartAnew<TInput, TOutput>(
+        this ITaskHandle<AtomicCommit, TaskOrchestrator<TInput, TOutput>> workflow, TInput input, string id)
+    {
+        ArgumentNullException.ThrowIfNull(workflow);
+        return workflow.Caller.StartWorkflowAnew(workflow.Name.Name, input, id, workflow.Version);
+    }
+
     /// <summary>A class that declares a version is called in that version, unless the options name another.</summary>
     internal static TaskOptions? WithVersion(TaskOptions? options, string? version) =>
         version is null || options?.Version is not null ? options : (options ?? new()) with { Version = version };

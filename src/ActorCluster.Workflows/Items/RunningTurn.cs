@@ -2,6 +2,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
+using ActorCluster.Workflows.Waits;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Items;
@@ -30,6 +31,9 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
         || request.PastEvents.Any(each => each.EventSent?.Name == CanceledRun.NoticeEvent);
 
     public TurnSteps Steps { get; } = new();
+
+    /// <summary>Null until the code runs.</summary>
+    public TurnWaits? Waits { get; set; }
 
     /// <summary>Null without the new defaults, and until the code runs.</summary>
     public TurnWatch? Watch { get; set; }

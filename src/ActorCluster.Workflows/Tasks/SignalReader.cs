@@ -13,21 +13,10 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
     private readonly List<TaskCompletionSource> _holds = [];
     private int _received;
 
-    public Task<T> ReadAsync<T>(string name, CancellationToken cancellation)
-    {
-        var result = new TaskCompletionSource<T>();
-        var hold = new Hold(_holds);
-        _ = ForwardAsync(ReceiveAsync<T>(name, hold, cancellation));
-        return result.Task;
+    public Task<T> ReadAsync<T>(string name, CancellationToken cancellation) => WithHold(hold => ReceiveAsync<T>(name, hold, cancellation));
 
-        // The code must get the event before any timer.
-        async Task ForwardAsync(Task<T> read)
-        {
-            await Task.WhenAny(read);
-            result.SetFromTask(read);
-            hold.Release();
-        }
-    }
+    /// <summary>Converts an event that a wait has taken as it is. It is not kept if it was parked, and an operator has dropped it.</summary>
+    public Task<(bool IsKept, T Value)> ConvertAsync<T>(string name, string? text) => WithHold(hold => ConvertAsync<T>(name, text, hold));
 
     /// <summary>Completes when the timer has fired, and no wait is parked.</summary>
     public async Task HoldAsync(Task timer)
@@ -36,6 +25,22 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
         while (_holds is [var hold, ..])
         {
             await hold.Task;
+        }
+    }
+
+    private Task<T> WithHold<T>(Func<Hold, Task<T>> begin)
+    {
+        var result = new TaskCompletionSource<T>();
+        var hold = new Hold(_holds);
+        _ = ForwardAsync(begin(hold));
+        return result.Task;
+
+        // The code must get the event before any timer.
+        async Task ForwardAsync(Task<T> read)
+        {
+            await Task.WhenAny(read);
+            result.SetFromTask(read);
+            hold.Release();
         }
     }
 
@@ -49,22 +54,29 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
                 hold.Release();
             }
 
-            var text = (await next)?.Text;
-            var subject = $"signal {++_received}";
-            for (var attempt = 0; ; attempt++)
+            if (await ConvertAsync<T>(name, (await next)?.Text, hold) is (true, var value))
             {
-                var problem = TryConvert<T>(text, out var value);
-                if (problem is null && attempt >= questions.CountOf(subject))
-                {
-                    return value;
-                }
+                return value;
+            }
+        }
+    }
 
-                hold.Take();
-                var reason = $"the signal '{name}' is no {typeof(T).Name}: retry after a fix, or skip to drop the signal. {problem}";
-                if (!await RecordedQuestions.AskToRetryAsync(context, subject, reason))
-                {
-                    break;
-                }
+    private async Task<(bool IsKept, T Value)> ConvertAsync<T>(string name, string? text, Hold hold)
+    {
+        var subject = $"signal {++_received}";
+        for (var attempt = 0; ; attempt++)
+        {
+            var problem = TryConvert<T>(text, out var value);
+            if (problem is null && attempt >= questions.CountOf(subject))
+            {
+                return (true, value);
+            }
+
+            hold.Take();
+            var reason = $"the signal '{name}' is no {typeof(T).Name}: retry after a fix, or skip to drop the signal. {problem}";
+            if (!await RecordedQuestions.AskToRetryAsync(context, subject, reason))
+            {
+                return (false, default!);
             }
         }
     }

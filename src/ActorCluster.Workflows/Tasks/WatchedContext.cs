@@ -31,6 +31,10 @@ internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch w
         return watch.Begin(() => signals.ReadAsync<T>(eventName, cancellationToken));
     }
 
+    /// <inheritdoc cref="SignalReader.ConvertAsync{T}(string, string)"/>
+    public Task<(bool IsKept, T Value)> ConvertSignalAsync<T>(string name, string? text) =>
+        watch.Begin(() => signals.ConvertAsync<T>(name, text));
+
     public override void SendEvent(string instanceId, string eventName, object payload)
     {
         if (watch.AdmitStep())

@@ -31,6 +31,7 @@ internal sealed class WorkflowRuns(
     {
         var turn = work.Redeem<RunningTurn>(ticket);
         HeldItem.Current = turn;
+        turn.Waits = new(turn.Request, Values);
         var input = Values.Deserialize(turn.Start!.Input, code.InputType);
         TaskOrchestrationContext context = new StepContext(sdk, turn.Steps, input);
         var run = turn.IsCanceled ? CanceledRunOf(turn, context) : null;
@@ -62,6 +63,7 @@ internal sealed class WorkflowRuns(
         finally
         {
             turn.Watch?.NoteEndOfCode();
+            turn.Waits.HasCodeEnded = true;
         }
     }
 

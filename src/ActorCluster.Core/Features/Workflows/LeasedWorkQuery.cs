@@ -63,6 +63,11 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
         _ => null,
     };
 
+    /// <summary>A worker finds such waits in the history of the turn's own message.</summary>
+    private static bool WaitsForState(IStoreReader rows, Instance instance) => instance.HasWaits
+        && rows.RowsWithPrefix(WorkflowTables.Work, WorkflowTables.KeyOf(instance.Id))
+            .Any(row => WorkItem.Decode(row.Key, row.Value).Kind == WorkKind.Wait);
+
     private HistoryMark? KeptOf(Instance instance) => Kept?.PrefixOf(instance.Id, HistoryMark.Of(instance));
 
     private LeasedItem Read(IStoreReader rows, WorkItem lease, Instance? instance, Worker worker)
@@ -96,7 +101,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
         var defaults = instance.DefaultsOn(worker, id => WorkflowRows.Instance(rows, id));
         var readsHistory = Kept is not null && (instance.Cancel != CancelStage.None || defaults > 0);
         var mayStream = StreamsHistory && !readsHistory && defaults >= worker.Defaults;
-        var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes;
+        var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes && !WaitsForState(rows, instance);
         List<WorkflowEvent> unread = [Turn.StartOf(lease), .. instance.Inbox.Peek(rows).Take(lease.Messages)];
         return new(lease.Token, WorkKind.Turn, instance.Id, instance.ExecutionId, unread)
         {

@@ -89,6 +89,8 @@ internal sealed class StuckWorkflows : IAsyncDisposable
                 return await context.CallActivityAsync<string?>("Fails", options: TaskOptions.FromRetryHandler(PauseAsync));
             case "failing":
                 return await context.CallActivityAsync<string?>("Fails");
+            case "state":
+                return await context.WaitUntilAsync<Door, string?>(Error, door => door is not null, _ => "open");
             case "locked":
                 await using (await context.Entities.LockEntitiesAsync(Account))
                 {
@@ -113,6 +115,14 @@ internal sealed class StuckWorkflows : IAsyncDisposable
     {
         Calls.Enqueue($"{context.InstanceId} {context.Name}");
         return result;
+    }
+
+    [Topic("doors")]
+    private sealed record Opened;
+
+    private sealed record Door
+    {
+        public static Door Create(Opened opened) => new();
     }
 
     private sealed class AccountEntity : TaskEntity<int>

@@ -66,6 +66,22 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await browser.ClosePagesAsync();
     }
 
+    [FactNeeding("chromium")]
+    public async Task A_wait_for_a_state_links_to_its_stream()
+    {
+        await using var workflows = await StuckWorkflows.StartAsync($"{host.Node.Settings.Self.Client}");
+        await workflows.StartJobAsync("waiting", "state");
+        var page = await browser.OpenAsync($"{host.Own}/#/workflow?id=waiting");
+
+        await page.ShowsAsync($"a state of stream '{StuckWorkflows.Error}' in topic 'doors'", Waits);
+        await page.Locator(Waits).GetByRole(AriaRole.Link).ClickAsync();
+
+        await Expect(page.GetByLabel("Key")).ToHaveValueAsync(StuckWorkflows.Error);
+        await workflows.Client.TerminateInstanceAsync("waiting");
+        await workflows.Client.PurgeInstanceAsync("waiting");
+        await browser.ClosePagesAsync();
+    }
+
     private static string Row(string id) => $"tr[data-key='{id}']";
 
     private static async Task ConfirmAsync(IPage page, string button, string? field = null, string value = "")
