@@ -1,54 +1,83 @@
 using ActorCluster.Client;
-using ActorCluster.Workflows;
-using Microsoft.DurableTask;
 
 namespace ActorCluster.Billing;
 
-internal sealed record Order(string[] Items, string Card, TimeSpan Month);
+public enum Plan
+{
+    Basic,
+    Team,
+}
+
+public enum SubscriptionStatus
+{
+    Active,
+    Suspended,
+    Closed,
+}
+
+[Topic("billing-subscriptions")]
+public interface ISubscriptionEvent;
+
+public sealed record Subscribed(Plan Plan, Card Card) : ISubscriptionEvent;
+public sealed record PlanChanged(Plan Plan) : ISubscriptionEvent;
+public sealed record Canceled : ISubscriptionEvent;
+public sealed record Resumed : ISubscriptionEvent;
+public sealed record Renewed : ISubscriptionEvent;
+public sealed record Suspended : ISubscriptionEvent;
+public sealed record Reinstated : ISubscriptionEvent;
+public sealed record Closed : ISubscriptionEvent;
 
 /// <summary>
-/// Reserves each item of an order, and charges for them for 24 months. If an item is sold out or the card is declined, the items go back
-/// to the warehouse. The months that were paid stay paid.
+/// One customer's subscription, through all its returns. A cancel only marks it, and its <see cref="Renewal"/> closes it when the paid
+/// month is over. So that workflow runs for as long as the subscription is not closed.
 /// </summary>
-internal sealed class Subscription : TaskOrchestrator<Order, decimal>
+public sealed record Subscription(Plan Plan, Card Card, SubscriptionStatus Status, bool IsCanceled, int Invoices)
 {
-    public const int Months = 24;
-    public const string Ledger = "billing-ledger";
-    public const string Accounts = "billing/accounts/";
+    public static Subscription Create(Subscribed first) => new(first.Plan, first.Card, SubscriptionStatus.Active, false, Invoices: 0);
 
-    private const decimal RatePerItem = 9.90m;
+    public Subscription Apply(Subscribed again) => Create(again) with { Invoices = Invoices };
 
-    private static readonly TaskOptions Retry =
-        TaskOptions.FromRetryPolicy(new RetryPolicy(20, TimeSpan.FromSeconds(1), 2, maxRetryInterval: TimeSpan.FromMinutes(1)));
+    public Subscription Apply(PlanChanged changed) => this with { Plan = changed.Plan };
 
-    public override Task<decimal> RunAsync(TaskOrchestrationContext context, Order order) => context.WithCompensationAsync(async undo =>
+    public Subscription Apply(Canceled canceled) => this with { IsCanceled = true };
+
+    public Subscription Apply(Resumed resumed) => this with { IsCanceled = false };
+
+    public Subscription Apply(Renewed renewed) => this with { Invoices = Invoices + 1 };
+
+    public Subscription Apply(Suspended suspended) => this with { Status = SubscriptionStatus.Suspended };
+
+    public Subscription Apply(Reinstated reinstated) => this with { Status = SubscriptionStatus.Active };
+
+    public Subscription Apply(Closed closed) => this with { Status = SubscriptionStatus.Closed };
+
+    // The customer's decisions. Each is safe to repeat.
+    public static ISubscriptionEvent[] Subscribe(Subscription? subscription, Plan plan, Card card) => subscription switch
     {
-        foreach (var item in order.Items)
-        {
-            undo.Add($"release {item}", () => context.CallActivityAsync(nameof(Release), item));
-            if (!await context.CallActivityAsync<bool>(nameof(Reserve), item, Retry))
-            {
-                throw new InvalidOperationException($"{item} is sold out");
-            }
-        }
+        null or { Status: SubscriptionStatus.Closed } => [new Subscribed(plan, card)],
+        { IsCanceled: true } => [new Resumed(), .. ChangePlan(subscription, plan)],
+        _ => [],
+    };
 
-        var paid = 0m;
-        for (var month = 1; month <= Months; month++)
-        {
-            await context.CreateTimer(order.Month, CancellationToken.None);
-            var payment = new Payment(order.Card, month, RatePerItem * order.Items.Length);
-            if (!await context.CallActivityAsync<bool>(nameof(Charge), payment, Retry.WithBreaker("bank")))
-            {
-                throw new InvalidOperationException($"the card was declined in month {month}");
-            }
+    public static ISubscriptionEvent[] ChangePlan(Subscription? subscription, Plan plan) =>
+        subscription is { Status: not SubscriptionStatus.Closed } && subscription.Plan != plan ? [new PlanChanged(plan)] : [];
 
-            // Unlike an activity, a commit happens exactly once, so the event needs no message ID.
-            paid += payment.Amount;
-            await context.CommitAsync(new AtomicCommit()
-                .PutValue(Accounts + context.InstanceId, paid)
-                .Publish(context.InstanceId, payment));
-        }
+    public static ISubscriptionEvent[] Cancel(Subscription? subscription) =>
+        subscription is { Status: not SubscriptionStatus.Closed, IsCanceled: false } ? [new Canceled()] : [];
 
-        return paid;
-    });
+    // The workflow's decisions.
+    public static ISubscriptionEvent[] Renew(Subscription? subscription) => subscription switch
+    {
+        null => [],
+        { IsCanceled: true } => [new Closed()],
+        _ => [new Renewed()],
+    };
+
+    public static ISubscriptionEvent[] Review(Subscription? subscription, bool isOverdue) => (subscription, isOverdue) switch
+    {
+        ({ IsCanceled: true }, true) => [new Closed()],
+        ({ Status: SubscriptionStatus.Active }, true) => [new Suspended()],
+        ({ Status: SubscriptionStatus.Suspended }, false) => [new Reinstated()],
+        _ => [],
+    };
 }

@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
@@ -13,15 +14,12 @@ namespace ActorCluster.MultiNode.Tests.Workflows;
 [Long]
 public sealed class BillingTests : IAsyncLifetime
 {
-    /// <summary>Of twelve orders, seven are paid for 24 months and three for 16. Two are sold out.</summary>
-    private const int Charges = (7 * 24) + (3 * 16);
-
-    /// <summary>Three charges are declined. 45 items are asked for, and all but 21 are released.</summary>
-    private const int Activities = Charges + 3 + 45 + (45 - 21);
+    /// <summary>A month adds two events to it: an invoice, and its payment.</summary>
+    private const string Invoices = "billing-invoices";
 
     private readonly List<Process> _workers = [];
 
-    /// <summary>The workers print a line each time that an activity begins.</summary>
+    /// <summary>The workers print a line each time that a charge begins.</summary>
     private readonly ConcurrentQueue<string> _printed = [];
     private LocalCluster _cluster = null!;
 
@@ -39,44 +37,41 @@ public sealed class BillingTests : IAsyncLifetime
     public async Task The_books_add_up_after_the_workers_the_leader_and_the_whole_cluster_are_killed()
     {
         using var client = new ActorClusterClient(Endpoints, retryFor: ServedNode.Patience);
-        await OrderAsync("00:00:00.7");
+        await SubscribeAsync("00:00:00.025");
         StartWorkers();
 
-        await AfterChargesAsync(client, 15);
+        await AfterEventsAsync(client, 30);
         await KillWorkersAsync();
         StartWorkers();
-        await AfterChargesAsync(client, 45);
+        await AfterEventsAsync(client, 30);
         var leader = await _cluster.LeaderAsync();
-        var booked = (await client.Topics.GetAsync("billing-ledger"))!.LastOffset;
         await LocalCluster.KillAsync(leader);
-        await AfterChargesAsync(client, booked + 30);
+        await AfterEventsAsync(client, 30);
         await Eventually.HoldsAsync("it has a new process", () => _cluster.Nodes.All(node => node.Pid != 0 && node.Pid != leader.Pid));
         await Task.WhenAll(_cluster.Nodes.Select(LocalCluster.KillAsync));
-        var killedAt = DateTimeOffset.UtcNow;
 
         await AuditAsync(client);
-        Assert.True(await client.Topics.ReadAsync("billing-ledger").AnyAsync(each => each.At > killedAt), "the last kill came too late");
     }
 
     [Fact]
     public async Task The_books_add_up_through_a_bad_deployment_and_its_rollback()
     {
         using var client = new ActorClusterClient(Endpoints, retryFor: ServedNode.Patience);
-        await OrderAsync("00:00:00.5");
+        await SubscribeAsync("00:00:00.02");
         StartWorkers();
-        await AfterChargesAsync(client, 30);
+        await AfterEventsAsync(client, 30);
 
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterClient(Endpoints)
-            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("Subscription", BookSetupFeeAsync));
+        builder.Services.AddActorClusterClient(Endpoints).AddActorClusterService("billing", ReleaseDefaults.V0_11)
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("Renewal", BookSetupFeeAsync)).UseVersioning(new() { Version = "2.0" });
         using var changed = builder.Build();
         await changed.StartAsync();
-        await AfterChargesAsync(client, 40);
+        await AfterEventsAsync(client, 10);
         await Task.WhenAll(_workers.Select(StopAsync));
         await Eventually.HoldsAsync("the status names the cause", async () =>
             (await CommandLine.RunAsync("status", "-e", Endpoints)).Output.Contains("for code that matches the history"));
         var listed = await CommandLine.RunAsync("workflow", "list", "--problem", "mismatch", "-e", Endpoints);
-        Assert.Contains("subscription-", listed.Output);
+        Assert.Contains("renewal-customer-", listed.Output);
 
         StartWorkers();
         await changed.StopAsync();
@@ -84,27 +79,29 @@ public sealed class BillingTests : IAsyncLifetime
         await AuditAsync(client);
         Assert.Null(await client.Keys.GetAsync("billing/setup-fee"));
 
-        static Task BookSetupFeeAsync(TaskOrchestrationContext context) =>
-            context.CommitAsync(new AtomicCommit().PutValue("billing/setup-fee", 5).PutValue($"billing/accounts/{context.InstanceId}", 5));
+        // A new month has no history that could contradict this code, so the code stalls there.
+        static Task BookSetupFeeAsync(TaskOrchestrationContext context) => context.IsReplaying
+            ? context.CommitAsync(new AtomicCommit().PutValue("billing/setup-fee", 5))
+            : new TaskCompletionSource().Task;
     }
 
     [FactNeeding("unix")]
     public async Task No_activity_runs_twice_in_a_rolling_restart_of_nodes_and_workers()
     {
         using var client = new ActorClusterClient(Endpoints, retryFor: ServedNode.Patience);
-        await OrderAsync("00:00:02");
+        await SubscribeAsync("00:00:00.05");
         StartWorkers();
 
         foreach (var worker in _workers.ToList())
         {
-            await AfterMoreChargesAsync(client);
+            await AfterEventsAsync(client, 6);
             _workers.Add(StartWorker());
             await StopAsync(worker);
         }
 
         foreach (var (place, node) in _cluster.Nodes.Index())
         {
-            await AfterMoreChargesAsync(client);
+            await AfterEventsAsync(client, 6);
             UnixSignal.Send(node.Pid, UnixSignal.Terminate);
             await Eventually.HoldsAsync($"{node.Name} is back", async () =>
                 _cluster.Nodes[place].Pid is not 0 and var pid && pid != node.Pid
@@ -113,9 +110,10 @@ public sealed class BillingTests : IAsyncLifetime
 
         await AuditAsync(client);
         await Task.WhenAll(_workers.Select(StopAsync));
-        List<string> begun = [.. _printed.Where(line => line.StartsWith("subscription-", StringComparison.Ordinal))];
+        List<string> begun = [.. _printed.Where(line => line.StartsWith("charging ", StringComparison.Ordinal))];
         Assert.Empty(begun.CountBy(line => line).Where(each => each.Value > 1).Select(each => each.Key));
-        Assert.Equal(Activities, begun.Count);
+        var issued = await client.Topics.ReadAsync(Invoices).CountAsync(each => each.Type == "Issued");
+        Assert.Equal(issued, begun.Count(line => line.EndsWith("attempt 1", StringComparison.Ordinal)));
     }
 
     private static async Task StopAsync(Process worker)
@@ -124,32 +122,34 @@ public sealed class BillingTests : IAsyncLifetime
         await worker.WaitForExitAsync();
     }
 
-    private static async Task AfterMoreChargesAsync(ActorClusterClient client)
+    private static async Task AfterEventsAsync(ActorClusterClient client, int more)
     {
-        var booked = (await client.Topics.GetAsync("billing-ledger"))?.LastOffset ?? 0;
-        Assert.True(booked + 3 <= Charges, "the subscriptions have ended before the restarts");
-        await AfterChargesAsync(client, booked + 3);
+        var count = ((await client.Topics.GetAsync(Invoices))?.LastOffset ?? 0) + more;
+        await Eventually.HoldsAsync($"invoices have {count} events", async () => (await client.Topics.GetAsync(Invoices))?.LastOffset >= count);
     }
-
-    private static Task AfterChargesAsync(ActorClusterClient client, long count) => Eventually.HoldsAsync(
-        $"{count} charges are booked", async () => (await client.Topics.GetAsync("billing-ledger"))?.LastOffset >= count);
 
     private ProcessStartInfo Command(params string[] arguments) =>
         new("dotnet", [(string)AppContext.GetData("ActorCluster.Billing.Program")!, .. arguments, $"--Endpoints={Endpoints}"]);
 
-    private async Task OrderAsync(string month)
+    private Task<string> SubscribeAsync(string day) => RunAsync("subscribe", "12", $"--Day={day}");
+
+    private async Task<string> RunAsync(params string[] arguments)
     {
-        var ordered = await Tool.RunAsync(Command("order", "12", $"--Month={month}"));
-        Assert.True(ordered.ExitCode == 0, $"{ordered}");
+        var result = await Tool.RunAsync(Command(arguments));
+        Assert.True(result.ExitCode == 0, $"{result}");
+        return result.Output;
     }
 
     private async Task AuditAsync(ActorClusterClient client)
     {
-        await AfterChargesAsync(client, Charges / 2);
-        await AfterChargesAsync(client, Charges);
-        var audit = await Tool.RunAsync(Command("audit", "12"));
-        Assert.True(audit.ExitCode == 0, $"{audit}");
-        Assert.EndsWith($"{Charges} charges of 6890.40 in all, and 21 items held\nThe books add up\n", audit.Output);
+        await AfterEventsAsync(client, 30);
+        await RunAsync("upgrade", "customer-1");
+        await RunAsync("cancel", "customer-2");
+        await RunAsync("waive", "customer-3/6");
+        await AfterEventsAsync(client, 30);
+        var audit = await RunAsync("audit", "12");
+        Assert.DoesNotContain(": 0 invoices", audit);
+        Assert.EndsWith("The books add up\n", audit);
     }
 
     private void StartWorkers() => _workers.AddRange([StartWorker(), StartWorker()]);
