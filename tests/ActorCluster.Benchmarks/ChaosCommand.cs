@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.Benchmarks.Payments;
+using ActorCluster.Benchmarks.Waits;
 using ActorCluster.Core.Histories;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Faults.Accounts;
@@ -67,6 +68,7 @@ internal static class ChaosCommand
         await using var deployment = new AccountDeployment(cluster, network);
         await deployment.StartAsync();
         await using var shop = await ShopDeployment.StartAsync(cluster);
+        await using var watchers = await WaitDeployment.StartAsync(cluster);
         using var services = new ServiceFaults(cluster, deployment, network);
         Fault[] faults = [.. Fault.Of(network).Concat(deployment.Faults).Concat(services.All).Where(each => each.Name.Contains(only, StringComparison.Ordinal))];
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
@@ -81,12 +83,13 @@ internal static class ChaosCommand
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
             var payments = shop.StartLoad((seed * MaxRounds) + rounds);
+            var waits = watchers.StartLoad((seed * MaxRounds) + rounds);
             broken = await StrikeAsync(cluster, load, accounts, fault, random);
             try
             {
                 broken ??= await Verdicts.FirstBrokenAsync(
                     side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync(),
-                    accounts.StopAndJudgeAsync(), payments.StopAndJudgeAsync());
+                    accounts.StopAndJudgeAsync(), payments.StopAndJudgeAsync(), waits.StopAndJudgeAsync());
             }
             catch (Client.ActorClusterException gaveUp)
             {
@@ -94,10 +97,10 @@ internal static class ChaosCommand
             }
 
             rounds++;
-            operations += load.Count + side.Count + orders.Count + kafka.Count + accounts.Count + payments.Count;
+            operations += load.Count + side.Count + orders.Count + kafka.Count + accounts.Count + payments.Count + waits.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
-            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; orders: {payments}; {(broken is null ? "ok" : "BROKEN")}");
+            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; orders: {payments}; waits: {waits}; {(broken is null ? "ok" : "BROKEN")}");
             foreach (var error in load.Errors.Take(ErrorsShown)) Console.WriteLine($"      {error}");
             if (broken is not null) return await ReportAsync(broken, load.Errors, cluster, deployment);
         }
