@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.Workflows;
@@ -52,7 +53,7 @@ public sealed class FirstSignalTests : ServiceDeployments
             return $"{first}, {await TakeAsync(context)}, {await TakeAsync(context)}, {await TakeAsync(context)}, {await TakeAsync(context)}";
         });
 
-        await Cluster.CommitAsync(new Client.AtomicCommit()
+        await Cluster.CommitAsync(new AtomicCommit()
             .RaiseEvent("a", Waived, "sam").RaiseEvent("a", Waived, "eve").RaiseEvent("a", Paid, 1).RaiseEvent("a", Paid, 2));
         await Clock.AdvanceAsync(20 * Day);
 
@@ -64,8 +65,8 @@ public sealed class FirstSignalTests : ServiceDeployments
     {
         await DeployAsync(ReleaseDefaults.V0_11, async context =>
         {
-            var taken = $"{context.GetInput<string>()}{await TakeAsync(context)};";
-            if (context.GetInput<string>() is null)
+            var taken = $"{context.GetInput<object>()}{await TakeAsync(context)};";
+            if (context.GetInput<object>() is null)
             {
                 context.ContinueAsNew(taken);
             }
@@ -73,7 +74,7 @@ public sealed class FirstSignalTests : ServiceDeployments
             return taken;
         });
 
-        await Cluster.CommitAsync(new Client.AtomicCommit().RaiseEvent("a", Paid, 1).RaiseEvent("a", Waived, "sam"));
+        await Cluster.CommitAsync(new AtomicCommit().RaiseEvent("a", Paid, 1).RaiseEvent("a", Waived, "sam"));
 
         Assert.Equal("paid 1;waived by sam;", (await EndAsync()).ReadOutputAs<string>());
     }

@@ -71,7 +71,8 @@ public sealed class LongLifeTests
             .Publish("desks", NewEvent.Of("subscribed", "acme", 1) with { MessageId = "once" });
         await host.Cluster.CommitAsync(subscribe);
         Assert.True((await host.Cluster.CommitAsync(subscribe)).IsRepeat);
-        await host.Clock.AdvanceAsync(2 * Day);
+        await host.Cluster.CommitAsync(new AtomicCommit().RaiseEvent("acme", Paid, 30));
+        await host.Clock.SettleAsync();
 
         Assert.True((await host.Cluster.CommitAsync(subscribe)).IsRepeat);
 

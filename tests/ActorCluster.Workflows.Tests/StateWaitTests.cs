@@ -85,22 +85,22 @@ public sealed class StateWaitTests : ServiceDeployments
     [Fact]
     public async Task A_timeout_that_has_passed_looks_once_and_an_endless_one_waits()
     {
-        await DeployAsync(async context => (bool[])
-        [
+        await DeployAsync(async context => new[]
+        {
             await context.WaitUntilAsync<Shelf>("tea", HasTen, TimeSpan.Zero),
             await context.WaitUntilAsync<Shelf>("tea", HasTen, -Day),
             await context.WaitUntilAsync<Shelf>("tea", HasTen, DateTime.MinValue),
             await context.WaitUntilAsync<Shelf>("tea", shelf => shelf is null, TimeSpan.Zero),
             await context.WaitUntilAsync<Shelf>("tea", shelf => shelf is not null, Timeout.InfiniteTimeSpan),
             await context.WaitUntilAsync<Shelf>("tea", shelf => shelf!.Left > 1, TimeSpan.MaxValue),
-        ]);
+        });
         await StartAsync();
         await Clock.AdvanceAsync(Day);
         await FillAsync(1);
         await Clock.AdvanceAsync(Day);
         await FillAsync(1);
 
-        Assert.Equal([false, false, false, true, true, true], (await EndAsync()).ReadOutputAs<bool[]>()!);
+        Assert.Equal("[false,false,false,true,true,true]", (await EndAsync()).SerializedOutput);
         Assert.Equal(3, _looks);
     }
 
@@ -141,7 +141,7 @@ public sealed class StateWaitTests : ServiceDeployments
     {
         await DeployAsync(async context =>
         {
-            if (context.GetInput<string>() is not null)
+            if (context.GetInput<object>() is not null)
             {
                 return 0;
             }
