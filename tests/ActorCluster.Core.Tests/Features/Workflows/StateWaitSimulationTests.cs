@@ -8,7 +8,7 @@ public sealed class StateWaitSimulationTests
     public void No_wait_misses_a_lasting_state_or_times_out_without_a_look()
     {
         List<StateWaitSimulation> runs =
-            [.. Enumerable.Range(1, Tier.Pick(10, 300)).Select(seed => new StateWaitSimulation((ulong)seed, WaitBug.None))];
+            [.. Tier.Seeds(1, Tier.Pick(10, 300)).Select(seed => new StateWaitSimulation((ulong)seed, WaitBug.None))];
         runs.ForEach(run => run.Run());
 
         Assert.True(runs.Sum(run => run.OvertakenLooks) > runs.Count, "streams should change between looks and their responses");
