@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Admission;
+using ActorCluster.Audit;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
@@ -99,6 +100,20 @@ internal sealed class CommitActions(
         {
             return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
         }
+    }
+
+    /// <summary>Why the members cannot record a response's waits for states yet; null if they can, or if it has none.</summary>
+    public async ValueTask<WorkflowFailure?> ObstacleOfWaitsAsync(CompleteWork response, CancellationToken cancellation)
+    {
+        if (WorkflowCoding.KindOf(response) != LogKind.StateWaits)
+        {
+            return null;
+        }
+
+        var need = new FormatNeed("a workflow's wait for a state", AuditedCall.Current?.Caller);
+        return await formats.RequireAsync(LogFormat.ThatAdded(LogKind.StateWaits), need, cancellation) is { } refusal
+            ? new(WorkflowNames.Stalled, $"its wait for a state cannot begin: {refusal}")
+            : null;
     }
 
     private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, AddedHeaders headers)

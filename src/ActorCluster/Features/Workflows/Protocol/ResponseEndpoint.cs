@@ -103,6 +103,11 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         }
 
         var response = await ReadTurnAsync(wire.CompletionToken, wire, call);
+        if (await commits.ObstacleOfWaitsAsync(response, call.RequestAborted) is { } obstacle)
+        {
+            return DropTurnAsync(wire.CompletionToken, obstacle);
+        }
+
         return responses.RecordAsync(response, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
     }
 
@@ -114,6 +119,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         var isWhole = wire is { IsPartial: false, ChunkIndex: null or 0 };
         return isWhole && BrokenCallIn(wire) is null
             && await ReadTurnAsync(token, wire, call) is { Refusal: null } response
+            && await commits.ObstacleOfWaitsAsync(response, call.RequestAborted) is null
                 ? new(basis, completion.EarlyUnixMs, response.Events)
                 : null;
     }
