@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Commits;
@@ -22,6 +23,10 @@ internal sealed class StreamSteps
         _latest[(topic, key)] = running;
         return running;
     }
+
+    /// <summary>Runs the attempts after lost races one at a time. Cleanup has its own order, which no cancel ends.</summary>
+    public Task<TResult> RetryInOrderAsync<TResult>(Func<Task<TResult>> attempt) =>
+        RunInOrderAsync(topic: "", key: ScopePart.Current is { IsUndoing: true } ? "cleanup" : "steps", attempt);
 
     private static async Task<TResult> RunAfterAsync<TResult>(Task previous, Func<Task<TResult>> step)
     {

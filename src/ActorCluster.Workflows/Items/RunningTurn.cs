@@ -3,6 +3,7 @@ using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Waits;
+using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Items;
@@ -32,8 +33,10 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
 
     public TurnSteps Steps { get; } = new();
 
+    public TurnWaits Waits { get; } = new(request);
+
     /// <summary>Null until the code runs.</summary>
-    public TurnWaits? Waits { get; set; }
+    public DataConverter? Converter { get; set; }
 
     /// <summary>Null without the new defaults, and until the code runs.</summary>
     public TurnWatch? Watch { get; set; }

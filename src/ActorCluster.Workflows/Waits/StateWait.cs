@@ -55,8 +55,7 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
 
     public async Task<WaitResult<TResult>> RunAsync<TResult>(TaskOrchestrationContext context, DateTime deadline)
     {
-        var waits = RunningTurn.Current?.Waits
-            ?? throw new InvalidOperationException("a wait for a state needs a worker of AddWorkflows");
+        var turn = RunningTurn.Current ?? throw new InvalidOperationException("a wait for a state needs a worker of AddWorkflows");
         var options = new TaskOptions().WithTag(StreamTag, Key);
         if (deadline != Deadlines.None)
         {
@@ -67,8 +66,8 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         var result = Withdrawn;
         while (result == Withdrawn)
         {
-            result = await CallAsync(context, waits.Add(this, options));
-            if (waits.HasCodeEnded)
+            result = await CallAsync(context, turn.Waits.Add(this, options));
+            if (turn.Waits.HasCodeEnded)
             {
                 await new TaskCompletionSource().Task; // The branch that the code has left never goes on.
             }
@@ -85,7 +84,7 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         }
 
         var value = result[MetPrefix.Length..^1];
-        return new(hasTimedOut: false, value == "null" ? default! : (TResult)waits.Values.Deserialize(value, typeof(TResult))!);
+        return new(hasTimedOut: false, value == "null" ? default! : (TResult)turn.Converter!.Deserialize(value, typeof(TResult))!);
     }
 
     /// <summary>The key is the input too, so that a history shows it.</summary>

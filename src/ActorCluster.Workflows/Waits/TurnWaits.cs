@@ -15,15 +15,12 @@ namespace ActorCluster.Workflows.Waits;
 /// </code>
 /// </summary>
 /// <param name="request">The turn, with its whole history.</param>
-/// <param name="values">The converter that the SDK uses.</param>
-internal sealed class TurnWaits(P.OrchestratorRequest request, DataConverter values)
+internal sealed class TurnWaits(P.OrchestratorRequest request)
 {
     private const string PlaceTag = "actorcluster.wait";
     private const string SeenTag = "actorcluster.seen-version";
 
     private readonly List<StateWait> _begun = [];
-
-    public DataConverter Values => values;
 
     public bool HasCodeEnded { get; set; }
 
