@@ -308,14 +308,18 @@ public sealed class StateWaitTests : ServiceDeployments
         Assert.True((await EndAsync()).ReadOutputAs<bool>());
     }
 
-    [Fact]
-    public async Task Code_that_waits_for_another_topic_is_a_mismatch()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Code_that_waits_for_another_topic_or_key_is_a_mismatch(bool isOtherTopic)
     {
         var before = await DeployAsync(context => context.WaitUntilAsync<Shelf>("tea", HasTen, Day));
         await StartAsync();
         await Clock.SettleAsync();
         await before.StopAsync();
-        await DeployAsync(context => context.WaitUntilAsync<Crate>("tea", _ => true, Day));
+        await DeployAsync(context => isOtherTopic
+            ? context.WaitUntilAsync<Crate>("tea", _ => true, Day)
+            : context.WaitUntilAsync<Shelf>("coffee", _ => true, Day));
 
         await FillAsync(1);
 

@@ -1,12 +1,14 @@
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Waits;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -21,6 +23,7 @@ namespace ActorCluster.Workflows.Commits;
 /// the cluster    applies the commit if the streams are unchanged, and records the result or the conflict in the same entry
 /// orchestrator   gets the result; after a conflict, it calls the activity again
 /// </code>
+/// A look at the state that a step waits for is a decision that only loads. See <see cref="TurnWaits"/>.
 /// Dispose of it when the cluster has the turn, so that the next commit to the same streams can decide.
 /// </summary>
 internal sealed class TurnDecisions(
@@ -34,12 +37,15 @@ internal sealed class TurnDecisions(
     private static readonly TimeSpan MaxDecisionTime = TimeSpan.FromSeconds(30);
 
     private readonly List<(P.ScheduleTaskAction Action, DecisionInput Input)> _steps = [.. turn.Steps.In<DecisionInput>(response)];
+    private readonly List<(P.ScheduleTaskAction Action, StateWait Wait)> _looks = turn.Waits.AddLooks(response);
     private readonly ClusterCalls _calls = calls;
+    private readonly Refusals _refusals = new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals };
     private Outcome[] _outcomes = [];
     private bool _mayWait;
     private bool _isDecided;
 
-    protected override string Name => $"step {_steps.Select(step => step.Action.Name).Min(StringComparer.Ordinal)}";
+    protected override string Name =>
+        $"step {_steps.Select(step => step.Action.Name).Concat(_looks.Select(look => look.Wait.Topic)).Min(StringComparer.Ordinal)}";
 
     /// <summary>Puts the outcomes into the response.</summary>
     /// <param name="mayWait">Whether the turn may wait behind other commits to its streams.</param>
@@ -48,17 +54,17 @@ internal sealed class TurnDecisions(
     /// <exception cref="InvalidOperationException">A stream cannot be folded.</exception>
     public async Task<bool> TryRunAsync(bool mayWait)
     {
-        if (_steps.Count == 0)
+        if (_steps.Count + _looks.Count == 0)
         {
             return true;
         }
 
         _mayWait = mayWait;
-        EarlierLosses = _steps.Select(step => step.Input.Losses).MaxBy(losses => losses.Count);
+        EarlierLosses = _steps.Select(step => step.Input.Losses).DefaultIfEmpty().MaxBy(losses => losses.Count);
         await RunAttemptsAsync().ConfigureAwait(false);
-        if (Array.FindIndex(_outcomes, outcome => outcome.Bug is not null) is >= 0 and var broken)
+        if (Array.Find(_outcomes, outcome => outcome.Bug is not null) is { } broken)
         {
-            review.StallAtBug(response, _steps[broken].Action.Name, _outcomes[broken].Bug!);
+            review.StallAtBug(response, broken.Step, broken.Bug!);
             return true;
         }
 
@@ -68,17 +74,14 @@ internal sealed class TurnDecisions(
     /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
     protected override async Task<DecisionAttempt> DecideAsync()
     {
-        _outcomes = await Task.WhenAll(_steps.Select(step => DecideAsync(step.Action, step.Input))).ConfigureAwait(false);
+        var decisions = _steps.Select(step => DecideAsync(step.Action, step.Input));
+        _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(look => LookAsync(look.Action, look.Wait)))).ConfigureAwait(false);
         return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
     }
 
     protected override Task<DecisionAttempt> SendAsync()
     {
-        foreach (var (step, outcome) in _steps.Zip(_outcomes))
-        {
-            step.Action.Input = outcome.Input;
-        }
-
+        Array.ForEach(_outcomes, outcome => outcome.WriteToAction());
         _isDecided = true;
         return Task.FromResult(DecisionAttempt.Done);
     }
@@ -99,27 +102,57 @@ internal sealed class TurnDecisions(
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
         var headers = CommitChecks.HeadersOf(step);
-        var loads = NewLoads(new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals })!;
+        var (commit, result, attempt) = await RunAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
+        if (attempt.Cause is not null)
+        {
+            return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
+        }
+
+        var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
+        var input = "";
+        problem ??= TryWrite(result, written => input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written)));
+        return new(step.Name, () => step.Input = problem is null ? input : CommitChecks.InputThatFails(problem));
+    }
+
+    private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
+    {
+        var (_, look, attempt) = await RunAsync(wait.Name, headers: null, wait.LookAsync).ConfigureAwait(false);
+        if (attempt.Cause is not null)
+        {
+            return OutcomeOfThrown(wait.Name, attempt, refusal => TurnWaits.ReportFailure(action, ErrorCodes.Refused, refusal));
+        }
+
+        string? result = null;
+        return look!.IsMet && TryWrite(look.Value, written => result = StateWait.ResultOf(written)) is { } problem
+            ? new(wait.Name, () => TurnWaits.ReportFailure(action, ErrorCodes.Invalid, problem))
+            : new(wait.Name, () => TurnWaits.Report(action, look.Version, result));
+    }
+
+    /// <summary>Runs a step's function on a new commit. The attempt has the function's exception, if it has thrown one.</summary>
+    private async Task<(AtomicCommit Commit, T? Result, DecisionAttempt Attempt)> RunAsync<T>(
+        string step, AddedHeaders? headers, Func<AtomicCommit, Task<T>> function)
+    {
+        var loads = NewLoads(_refusals)!;
         var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
         Commits.Add(commit);
-        object? result = null;
-        var filling = commit.FillInFunctionAsync(async filled => result = await decision.Decide(filled).ConfigureAwait(false));
-        await RequireEndAsync(filling, loads, step.Name).ConfigureAwait(false);
+        T? result = default;
+        var filling = commit.FillInFunctionAsync(async filled => result = await function(filled).ConfigureAwait(false));
+        await RequireEndAsync(filling, loads, step).ConfigureAwait(false);
         var attempt = await commit.OutcomeOfAsync(filling).ConfigureAwait(false);
         RequireLoads(loads.Failure, attempt.Cause);
-        if (attempt.Cause is not { } thrown)
-        {
-            var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
-            return new(problem is null ? Write(commit, result) : CommitChecks.InputThatFails(problem));
-        }
+        return (commit, result, attempt);
+    }
 
+    private Outcome OutcomeOfThrown(string step, DecisionAttempt attempt, Action<string> writeRefusal)
+    {
+        var thrown = attempt.Cause!;
+        var outcome = new Outcome(step, () => writeRefusal(DecisionRefusedException.TextOf(thrown)));
         if (attempt.IsOutdated)
         {
-            return new(Input: "") { Outdated = attempt };
+            return outcome with { Outdated = attempt };
         }
 
-        var isBug = loads.Refusals.AreRequired && loads.Refusals.Find(thrown) is null;
-        return new(InputOf(new(Refusal: DecisionRefusedException.TextOf(thrown)))) { Bug = isBug ? thrown : null };
+        return _refusals.AreRequired && _refusals.Find(thrown) is null ? outcome with { Bug = thrown } : outcome;
     }
 
     /// <summary>A failed load is no refusal. The workflow would act on it, such as by refunding an order that it could not read.</summary>
@@ -155,28 +188,30 @@ internal sealed class TurnDecisions(
         }
     }
 
-    private string Write(AtomicCommit commit, object? result)
+    /// <summary>Converts a function's result, and passes it on. Returns why that has failed; null if it has not.</summary>
+    private string? TryWrite(object? result, Action<string?> write)
     {
         try
         {
             var written = result is null ? null : turn.Converter!.Serialize(result);
             if (written?.Length > MaxResultLength)
             {
-                var problem = $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";
-                return CommitChecks.InputThatFails(problem);
+                return $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";
             }
 
-            return InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written));
+            write(written);
+            return null;
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
             // The application's converters and getters throw all kinds.
-            return CommitChecks.InputThatFails($"the decision's result or commit cannot be written: {cause.Message}");
+            return $"the decision's result or commit cannot be written: {cause.Message}";
         }
     }
 
-    /// <param name="Input">What the cluster gets as the step's input.</param>
+    /// <param name="Step">The step's name.</param>
+    /// <param name="WriteToAction">Puts the outcome into the response.</param>
     /// <param name="Outdated">Null unless the function has thrown on states that did not hold together.</param>
     /// <param name="Bug">Null unless it has thrown an exception that needs a fix.</param>
-    private sealed record Outcome(string Input, DecisionAttempt? Outdated = null, Exception? Bug = null);
+    private sealed record Outcome(string Step, Action WriteToAction, DecisionAttempt? Outdated = null, Exception? Bug = null);
 }

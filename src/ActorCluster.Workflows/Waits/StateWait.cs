@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Workflows.Items;
@@ -17,7 +19,7 @@ internal sealed record Look(long Version, bool IsMet, object? Value);
 /// A step that waits for a state. It calls an activity that the cluster keeps open, and <see cref="TurnWaits"/> looks at the state. This
 /// is orchestrator code, apart from <see cref="LookAsync"/>.
 /// </summary>
-/// <param name="Topic">The aggregate's topic. Replays compare it.</param>
+/// <param name="Topic">The aggregate's topic.</param>
 /// <param name="Key">The stream's key.</param>
 /// <param name="LookAsync">Loads the state through a commit that is never sent.</param>
 internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Task<Look>> LookAsync)
@@ -31,7 +33,8 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
     private const string TimedOut = "\"timed-out\"";
     private const string MetPrefix = "{\"met\":";
 
-    public string Name => ActivityPrefix + Topic;
+    /// <summary>Replays compare the name. A key may be too long for it, so the name has the key's hash.</summary>
+    public string Name { get; } = $"{ActivityPrefix}{Topic}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Key)), 0, 4)}";
 
     public static StateWait Of<T, TResult>(object id, Func<T?, bool> condition, Func<T?, TResult> select)
         where T : class

@@ -11,7 +11,9 @@ internal static class WorkflowNames
     /// <summary>The activity that is parked at once, until an operator retries or skips it.</summary>
     public const string Stuck = "actorcluster.stuck";
 
-    /// <summary>Begins the name of the activity that waits for a state. The topic follows, so that replays compare it.</summary>
+    /// <summary>
+    /// Begins the name of the activity that waits for a state. The topic follows, and after a slash any text that replays should compare.
+    /// </summary>
     public const string WaitPrefix = "actorcluster.wait:";
 
     /// <summary>The external event that tells an instance's code that it is canceled.</summary>

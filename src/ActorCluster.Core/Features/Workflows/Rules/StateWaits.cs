@@ -36,7 +36,7 @@ internal sealed class StateWaits(WorkflowStore workflows)
     /// <summary>Null unless the action begins a wait.</summary>
     public static AwaitedStream? StreamOf(WorkflowEvent action) => action is { Kind: WorkflowEventKind.ActivityScheduled, Name: { } name }
         && name.StartsWith(WorkflowNames.WaitPrefix, StringComparison.Ordinal) && action.Tag(WorkflowTags.Stream) is not "" and var key
-            ? new(name[WorkflowNames.WaitPrefix.Length..], key)
+            ? new(name[WorkflowNames.WaitPrefix.Length..].Split('/')[0], key)
             : null;
 
     public static bool IsLookDue(WorkflowEvent message) => message.Kind == WorkflowEventKind.LookDue;
@@ -170,5 +170,5 @@ internal sealed class StateWaits(WorkflowStore workflows)
     }
 
     private bool HasChanged(AwaitedStream stream, WorkflowEvent look) =>
-        Events.TopicOf(stream.Topic).Keys.Mismatch([new KeyVersionCheck(stream.Key, look.SeenVersion() ?? 0)]) is not null;
+        Events.TopicOf(stream.Topic).Keys.Mismatch([new KeyVersionCheck(stream.Key, look.SeenVersion() ?? 0)], result: "") is not null;
 }
