@@ -31,7 +31,7 @@ public sealed class Accounts(
     public Task WaiveAsync(string invoiceId, string approverId) =>
         invoices.UpdateAsync(invoiceId, invoice => Invoice.Waive(invoice, approverId));
 
-    /// <summary>The bank's webhook. It needs no running workflow.</summary>
+    /// <summary>The bank's webhook. It needs no running workflow, and books each payment once.</summary>
     public Task RecordPaymentAsync(string invoiceId, PaymentReceived payment) =>
-        invoices.UpdateAsync(invoiceId, invoice => Invoice.Receive(invoice, payment));
+        invoices.UpdateAsync(invoiceId, requestId: payment.PaymentId, invoice => Invoice.Receive(invoice, payment));
 }

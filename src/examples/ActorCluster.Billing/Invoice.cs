@@ -18,21 +18,20 @@ public sealed record PaymentReceived(string PaymentId, decimal Amount) : IInvoic
 public sealed record Waived(string ApproverId) : IInvoiceEvent;
 public sealed record WrittenOff : IInvoiceEvent;
 
-/// <summary>One month's invoice. A payment or an approval names its invoice, so a second copy of either cannot reach another month.</summary>
-public sealed record Invoice(decimal Amount, InvoiceStatus Status, decimal Received, string[] PaymentIds)
+/// <summary>One month's invoice. A payment or an approval names its invoice, so a second copy cannot reach another month.</summary>
+public sealed record Invoice(decimal Amount, InvoiceStatus Status, decimal Received)
 {
     public static string IdOf(string customer, int number) => $"{customer}/{number}";
 
     public static bool IsSettled(Invoice? invoice) => invoice?.Status != InvoiceStatus.Open;
 
-    public static Invoice Create(Issued issued) => new(issued.Amount, InvoiceStatus.Open, Received: 0, PaymentIds: []);
+    public static Invoice Create(Issued issued) => new(issued.Amount, InvoiceStatus.Open, Received: 0);
 
     /// <summary>Money that arrives after a waiver or a write-off is booked too.</summary>
     public Invoice Apply(PaymentReceived payment) => this with
     {
         Status = Status == InvoiceStatus.Open && Received + payment.Amount >= Amount ? InvoiceStatus.Paid : Status,
         Received = Received + payment.Amount,
-        PaymentIds = [.. PaymentIds, payment.PaymentId],
     };
 
     public Invoice Apply(Waived waived) => this with { Status = InvoiceStatus.Waived };
@@ -46,7 +45,7 @@ public sealed record Invoice(decimal Amount, InvoiceStatus Status, decimal Recei
             throw new KeyNotFoundException($"payment {payment.PaymentId} names an invoice that does not exist");
         }
 
-        return invoice.PaymentIds.Contains(payment.PaymentId) ? [] : [payment];
+        return [payment];
     }
 
     public static IInvoiceEvent[] Waive(Invoice? invoice, string approverId) => IsSettled(invoice) ? [] : [new Waived(approverId)];

@@ -72,7 +72,8 @@ async Task<bool> AuditAsync(List<string> customers)
 
 static async Task AwaitWebhooksAsync(ITopicsClient topics)
 {
-    while (await topics.GetAsync("billing-bank") is { Delayed: > 0 } || await topics.GetGroupAsync("billing-bank", "webhooks") is { Lag: > 0 })
+    while (await topics.GetAsync("billing-bank") is { Delayed: > 0 }
+        || await topics.GetGroupAsync("billing-bank", "webhooks") is { Lag: > 0 })
     {
         await Task.Delay(TimeSpan.FromMilliseconds(100));
     }
