@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using ActorCluster.Benchmarks.Waits;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.Workflows;
@@ -24,7 +25,7 @@ internal static class WorkflowsCommand
         var warmUp = new Option<int>("--warm-up") { Description = "Seconds of load before that", DefaultValueFactory = _ => 30 };
         var peer = new Option<string?>("--peer") { Description = "Measure another system: the URL that runs one, with ID for its id" };
         var empty = new Option<bool>("--empty") { Description = "The activities do nothing" };
-        var command = new Command("workflows", "Measures workflows") { seconds, warmUp, peer, empty, FanOut(), Waits.WaitsCommand.Create() };
+        var command = new Command("workflows", "Measures workflows") { seconds, warmUp, peer, empty, FanOut(), WaitsCommand.Create() };
         command.SetAction(async (parsed, _) =>
         {
             await using var load = await SagaLoad.StartAsync();

@@ -50,8 +50,9 @@ public sealed class ClockFailureTests
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc(
                 "flow", _ => Task.FromException(failure == "bug" ? new IOException("it broke") : new InvalidDataException("sold out"))))
             .AddOrdinaryOutcome<InvalidDataException>());
-        await host.Cluster.CommitAsync(
-            failure is "bug" or "ordinary" ? new AtomicCommit().StartWorkflow("flow", id: "a") : new AtomicCommit().Publish(failure, new SignedUp()));
+        await host.Cluster.CommitAsync(failure is "bug" or "ordinary"
+            ? new AtomicCommit().StartWorkflow("flow", id: "a")
+            : new AtomicCommit().Publish(failure, new SignedUp()));
         return host;
     }
 

@@ -50,7 +50,8 @@ public sealed class FirstSignalTests : ServiceDeployments
         {
             var first = await TakeAsync(context);
             await context.CreateTimer(Day, default);
-            return $"{first}, {await TakeAsync(context)}, {await TakeAsync(context)}, {await TakeAsync(context)}, {await TakeAsync(context)}";
+            return $"{first}, {await TakeAsync(context)}, {await TakeAsync(context)}, "
+                + $"{await TakeAsync(context)}, {await TakeAsync(context)}";
         });
 
         await Cluster.CommitAsync(new AtomicCommit()

@@ -56,7 +56,8 @@ public sealed class LongLifeTests
         await host.Cluster.CommitAsync(new AtomicCommit().CancelWorkflow("acme"));
         await host.Clock.SettleAsync();
 
-        await Assert.ThrowsAsync<ActorClusterException>(() => host.Cluster.CommitAsync(new AtomicCommit().Workflow<Renewal>().Start(30, "acme")));
+        var plain = new AtomicCommit().Workflow<Renewal>().Start(30, "acme");
+        await Assert.ThrowsAsync<ActorClusterException>(() => host.Cluster.CommitAsync(plain));
         await host.Cluster.CommitAsync(subscribe);
 
         await host.Clock.SettleAsync();
@@ -112,7 +113,7 @@ public sealed class LongLifeTests
         await host.Clock.AdvanceAsync(Day);
         await SendAsync(body);
 
-        var invalid = await Assert.ThrowsAsync<ActorClusterException>(() => SendAsync(body.Replace("\"ifRunning\": true", "\"ifRunning\": 1")));
+        var invalid = await Assert.ThrowsAsync<ActorClusterException>(() => SendAsync(body.Replace("g\": true", "g\": 1")));
         Assert.Equal(ErrorCodes.Invalid, invalid.Code);
     }
 
@@ -154,7 +155,8 @@ public sealed class LongLifeTests
         Assert.EndsWith(usesChild ? "" : "must leave each person's steps to a child workflow", refusal?.Message ?? "");
         Assert.Equal(OrchestrationRuntimeStatus.Running, await StatusAsync(host, "interest"));
 
-        static Task CreditAsync(TaskOrchestrationContext context, string person) => context.UpdateAsync<Shelf>(person, _ => [new Filled(1)]);
+        static Task CreditAsync(TaskOrchestrationContext context, string person) =>
+            context.UpdateAsync<Shelf>(person, _ => [new Filled(1)]);
     }
 
     /// <summary>With the headers of the manual's guide.</summary>
@@ -171,7 +173,7 @@ public sealed class LongLifeTests
                 passOn: ["correlation-id"])
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", async context =>
             {
-                await context.WaitUntilAsync<Shelf>("tea", shelf => shelf is not null);
+                await context.WaitUntilAsync<Shelf>("tea", IsFilled);
                 await context.UpdateAsync<Shelf>("tea", _ => [new Filled(2)]);
             })));
 
@@ -194,14 +196,15 @@ public sealed class LongLifeTests
     public Task A_restore_keeps_a_wait() => FaultMode.RunSeedAsync(1, async faults =>
     {
         await using var host = await ActorClusterTestHost.StartAsync(services => services
-            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => context.WaitUntilAsync<Shelf>("tea", shelf => shelf is not null))));
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => context.WaitUntilAsync<Shelf>("tea", IsFilled))));
         await host.Cluster.CommitAsync(new AtomicCommit().StartWorkflow("flow", id: "a"));
         await host.Clock.SettleAsync();
 
         await faults.RepeatAfterRestoreAsync(host, async () =>
         {
             Assert.Equal(OrchestrationRuntimeStatus.Running, await StatusAsync(host, "a"));
-            await faults.RetryAsync(() => host.Cluster.Streams.Of<Shelf>().UpdateAsync("tea", shelf => shelf is null ? [new Filled(1)] : []));
+            var shelves = host.Cluster.Streams.Of<Shelf>();
+            await faults.RetryAsync(() => shelves.UpdateAsync("tea", shelf => IsFilled(shelf) ? [] : [new Filled(1)]));
             await host.Clock.SettleAsync();
             Assert.Equal(OrchestrationRuntimeStatus.Completed, await StatusAsync(host, "a"));
         });
@@ -220,6 +223,8 @@ public sealed class LongLifeTests
 
         Assert.Contains("its wait for a state cannot begin: this needs log format 11", stuck.Message);
     }
+
+    private static bool IsFilled(Shelf? shelf) => shelf is not null;
 
     private static Task<ActorClusterTestHost> StartAsync(ReleaseDefaults defaults) => ActorClusterTestHost.StartAsync(services => services
         .AddActorClusterService("desks", defaults, service => service.KeepCompletedWorkflows = 30 * Day)

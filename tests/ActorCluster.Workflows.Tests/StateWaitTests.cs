@@ -225,7 +225,8 @@ public sealed class StateWaitTests : ServiceDeployments
     [Fact]
     public async Task A_bug_in_a_later_look_waits_for_its_fix_and_leaves_the_history_alone()
     {
-        var broken = await DeployAsync(context => context.WaitUntilAsync<Shelf, int>("tea", shelf => shelf?.Left / (shelf?.Left - 10) > 0, _ => 0));
+        var broken = await DeployAsync(context =>
+            context.WaitUntilAsync<Shelf, int>("tea", shelf => shelf?.Left / (shelf?.Left - 10) > 0, _ => 0));
         await StartAsync();
         await Clock.SettleAsync();
         var events = (await InfoAsync()).HistoryEvents;

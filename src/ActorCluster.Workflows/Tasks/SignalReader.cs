@@ -15,7 +15,7 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
 
     public Task<T> ReadAsync<T>(string name, CancellationToken cancellation) => WithHold(hold => ReceiveAsync<T>(name, hold, cancellation));
 
-    /// <summary>Converts an event that a wait has taken as it is. It is not kept if it was parked, and an operator has dropped it.</summary>
+    /// <summary>Converts an event that a wait has taken as it is. It is not kept if an operator has dropped it.</summary>
     public Task<(bool IsKept, T Value)> ConvertAsync<T>(string name, string? text) => WithHold(hold => ConvertAsync<T>(name, text, hold));
 
     /// <summary>Completes when the timer has fired, and no wait is parked.</summary>

@@ -89,8 +89,8 @@ internal sealed class TurnWaits(P.OrchestratorRequest request)
         }
 
         HashSet<int> due = [.. named.Select(each => (int)each.NumberValue)];
-        HashSet<int?> closed =
-            [.. request.PastEvents.Concat(request.NewEvents).Select(each => each.TaskCompleted?.TaskScheduledId ?? each.TaskFailed?.TaskScheduledId)];
+        var closed = request.PastEvents.Concat(request.NewEvents)
+            .Select(each => each.TaskCompleted?.TaskScheduledId ?? each.TaskFailed?.TaskScheduledId).ToHashSet();
         return WaitsAmong(request.PastEvents
             .Where(each => (HasCodeEnded || due.Contains(each.EventId)) && !closed.Contains(each.EventId))
             .Select(each => (each.EventId, each.TaskScheduled?.Tags.GetValueOrDefault(PlaceTag))));

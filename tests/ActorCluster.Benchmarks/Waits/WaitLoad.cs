@@ -103,7 +103,9 @@ internal sealed class WaitLoad
 
         var second = await Cluster.Streams.ReadAsync("tallies", id).ElementAtAsync(1);
         _timeouts += seen.HasTimedOut ? 1 : 0;
-        return seen.HasTimedOut && second.At < seen.Deadline ? $"has timed out at {seen.Deadline:O}, after its event of {second.At:O}" : null;
+        return seen.HasTimedOut && second.At < seen.Deadline
+            ? $"has timed out at {seen.Deadline:O}, after its event of {second.At:O}"
+            : null;
     }
 
     internal sealed record Seen(DateTimeOffset Deadline, bool HasTimedOut, int Last);

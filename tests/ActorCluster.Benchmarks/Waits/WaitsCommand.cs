@@ -69,7 +69,8 @@ internal sealed class WaitsCommand(IActorCluster cluster, DurableTaskClient work
         await AppendAsync($"waits-{instances / 2}", CancellationToken.None);
         var woken = await workflows.WaitForInstanceCompletionAsync($"waits-{instances / 2}");
         Console.WriteLine($"{instances:N0} instances: heap {heapMb:F1} MB; processor time per append "
-            + $"{string.Join(", ", microseconds.Select(each => $"{each:F0}"))} µs; one is {woken.RuntimeStatus} {clock.ElapsedMilliseconds} ms after its event");
+            + $"{string.Join(", ", microseconds.Select(each => $"{each:F0}"))} µs; "
+            + $"one is {woken.RuntimeStatus} {clock.ElapsedMilliseconds} ms after its event");
     }
 
     /// <summary>Starts in waves, and returns when each instance has begun to wait.</summary>

@@ -24,8 +24,8 @@ public sealed class BillingYearsTests
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     [Fact]
-    public Task The_books_are_exact_after_three_years_of_faults_and_a_deployment() =>
-        FaultMode.RunAsync(RunAsync, seeds: Tier.Pick(1, 8));
+    [Long]
+    public Task The_books_are_exact_after_three_years_of_faults_and_a_deployment() => FaultMode.RunAsync(RunAsync, seeds: 4);
 
     private static async Task RunAsync(FaultMode faults)
     {

@@ -59,7 +59,8 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
-    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.
+    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space. From 11 on, the nodes give it the
+    /// newest version when it continues as new.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 

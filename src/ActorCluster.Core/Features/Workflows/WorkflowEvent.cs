@@ -41,7 +41,7 @@ internal enum WorkflowEventKind : byte
     TraceSpan,
     EntityState,
 
-    /// <summary>Only in an inbox: asks the next turn to look at the state that a step waits for. See <see cref="Rules.StateWaits"/>.</summary>
+    /// <summary>Only in an inbox: asks the next turn to look at an awaited state. See <see cref="Rules.StateWaits"/>.</summary>
     LookDue,
 
     /// <summary>Only in a response: that look. It has the step's result or failure, or else the version that it has seen.</summary>

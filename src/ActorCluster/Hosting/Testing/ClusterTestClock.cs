@@ -47,9 +47,9 @@ public sealed class ClusterTestClock
     }
 
     /// <summary>
-    /// Whether a wait of this clock may end with a workflow that has failed with an undeclared exception, or with an event whose handler has
-    /// failed three times or has used up its attempts. Otherwise that wait throws <see cref="UnexpectedFailureException"/>. It is false for
-    /// a service with the defaults of 0.11.
+    /// Whether a wait of this clock may end with a workflow that has failed with an undeclared exception, or with an event whose handler
+    /// has failed three times or has used up its attempts. Otherwise that wait throws <see cref="UnexpectedFailureException"/>. It is false
+    /// for a service with the defaults of 0.11.
     /// </summary>
     public bool AllowsFailures
     {

@@ -205,7 +205,8 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         OvertakenLooks += response!.Count(each => each.Kind == Kind.Looked && each.SeenVersion() != _rig.VersionOf(each.Target!));
         if (bug == WaitBug.ChangeAfterLookIsMissed)
         {
-            response = [.. response!.Select(each => each.Kind == Kind.Looked ? Look(each.TaskId, _rig.VersionOf(each.Target!), each.Data) : each)];
+            response = Array.ConvertAll(
+                response!, each => each.Kind == Kind.Looked ? Look(each.TaskId, _rig.VersionOf(each.Target!), each.Data) : each);
         }
 
         // The token is stale if its worker was lost, or its instance was suspended or terminated.
@@ -232,7 +233,7 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         {
             var (key, target, timeoutMs) = PlanOf(id, wait.Key.TaskId);
             Assert.True(_states[key] != target, $"seed {seed}: a wake-up is lost: wait {wait.Key.TaskId} of {id} is met, and still open");
-            Assert.True(timeoutMs == 0 || wait.Number > _rig.NowUnixMs, $"seed {seed}: wait {wait.Key.TaskId} of {id} outlasts its deadline");
+            Assert.True(timeoutMs == 0 || wait.Number > _rig.NowUnixMs, $"seed {seed}: a wait of {id} outlasts its deadline");
         }
     }
 

@@ -62,7 +62,9 @@ public sealed class StateWaitTests
     [Fact]
     public void A_commit_of_the_same_turn_counts_as_a_change()
     {
-        _rig.Turn("a", Wait(0, "7"), Look(0, version: 0), Activity(1, WorkflowNames.Commit) with { Commit = new([], [], [], [AppendOf("7")]) });
+        var commit = Activity(1, WorkflowNames.Commit) with { Commit = new([], [], [], [AppendOf("7")]) };
+
+        _rig.Turn("a", Wait(0, "7"), Look(0, version: 0), commit);
 
         Assert.Equal("ActivityCompleted 1, LookDue 0", Text(_rig.TurnOf("a").New));
     }
@@ -155,7 +157,12 @@ public sealed class StateWaitTests
         }
         else
         {
-            _rig.Apply(way switch { "erasure" => new EraseStream(Topic, "7"), "deletion" => new DeleteTopic(Topic), _ => new MaintainTopic(Topic) });
+            _rig.Apply(way switch
+            {
+                "erasure" => new EraseStream(Topic, "7"),
+                "deletion" => new DeleteTopic(Topic),
+                _ => new MaintainTopic(Topic),
+            });
         }
 
         _rig.Restart();

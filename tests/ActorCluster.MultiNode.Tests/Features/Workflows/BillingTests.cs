@@ -125,7 +125,8 @@ public sealed class BillingTests : IAsyncLifetime
     private static async Task AfterEventsAsync(ActorClusterClient client, int more)
     {
         var count = ((await client.Topics.GetAsync(Invoices))?.LastOffset ?? 0) + more;
-        await Eventually.HoldsAsync($"invoices have {count} events", async () => (await client.Topics.GetAsync(Invoices))?.LastOffset >= count);
+        await Eventually.HoldsAsync(
+            $"invoices have {count} events", async () => (await client.Topics.GetAsync(Invoices))?.LastOffset >= count);
     }
 
     private ProcessStartInfo Command(params string[] arguments) =>

@@ -4,8 +4,8 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
-/// Finds an event at which a group keeps failing: one that has failed three times, or has used up its attempts. A dead letter that a handler
-/// has asked for does not count. It reads dead letters on the applying thread, so it suits only a test's node.
+/// Finds an event at which a group keeps failing: one that has failed three times, or has used up its attempts. A dead letter that a
+/// handler has asked for does not count. It reads dead letters on the applying thread, so it suits only a test's node.
 /// </summary>
 internal sealed record FailingHandlerQuery(string Topic, string Group) : RuleQuery
 {

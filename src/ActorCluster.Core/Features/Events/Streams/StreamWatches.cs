@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Events.Streams;
 
 /// <summary>
 /// Remembers on disk which watchers want to hear of the next change of a stream. The watchers between two changes form a round. A change
-/// only closes its stream's round, so it costs the same for any number of watchers. Later entries take them out with <see cref="TakeWoken"/>.
+/// only closes its stream's round, so it costs the same for any number of watchers. Later entries then take them out.
 /// <code>
 /// a and b watch (round 1), append (closes 1), c watches (round 3), TakeWoken: a and b
 /// </code>
@@ -127,8 +127,9 @@ internal sealed class StreamWatches(IStore store)
 
     private static StoreKey KeyOf(string topic, string key) => new StoreKey().Text(topic).Number((long)GroupMembers.HashOf(key));
 
-    private Round? FindOpen(ReadOnlySpan<byte> stream) =>
-        store.Get(OpenRounds, stream) is { } row ? FieldCoding.Decode(row, static (ref from) => new Round(from.Number(), from.Number())) : null;
+    private Round? FindOpen(ReadOnlySpan<byte> stream) => store.Get(OpenRounds, stream) is { } row
+        ? FieldCoding.Decode(row, static (ref from) => new Round(from.Number(), from.Number()))
+        : null;
 
     private void Close(ReadOnlySpan<byte> stream)
     {
@@ -143,6 +144,6 @@ internal sealed class StreamWatches(IStore store)
 
     private sealed record Round(long Number, long Watchers);
 
-    /// <summary>Rounds and changes take their numbers from one sequence. The counts spare appends a read while nothing is watched.</summary>
+    /// <summary>Rounds and changes are numbered in one sequence. The counts spare appends a read while nothing is watched.</summary>
     private readonly record struct Totals(long LastNumber, long OpenRounds, long ClosedRounds);
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -10,8 +11,15 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal static class CurrentVersion
 {
-    /// <summary>From these <see cref="Instance.Defaults"/> on, a continue-as-new counts as such a start.</summary>
-    public const int ContinuedFrom = 11;
+    private const int DefaultsThatContinueInIt = 11;
+
+    /// <summary>
+    /// Whether a continue-as-new counts as such a start. The last worker's defaults decide, and not those of the execution that ends, so
+    /// an instance gets the new version with its first continue-as-new after a deployment. Call it when the history is cleared.
+    /// </summary>
+    public static bool FollowsContinue(WorkflowStore workflows, Instance instance, Worker worker) =>
+        !workflows.Context.Earlier.ContinuesInOwnVersion && instance.FollowsWorkersVersions
+        && instance.DefaultsOn(worker, workflows.Instances.Find) >= DefaultsThatContinueInIt;
 
     public static void Assign(WorkflowStore workflows, Instance instance, WorkItem firstTurn)
     {

@@ -53,7 +53,7 @@ internal class Lifecycle(WorkflowStore workflows)
     /// <param name="instance">The instance.</param>
     /// <param name="action">Its continue-as-new.</param>
     /// <param name="handedBack">The events that the code has not read.</param>
-    /// <param name="worker">The worker of the last turn. Its defaults count, because they are probably those of the new execution.</param>
+    /// <param name="worker">The worker of the last turn.</param>
     public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack, Worker worker)
     {
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
@@ -66,8 +66,7 @@ internal class Lifecycle(WorkflowStore workflows)
         CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
         workflows.Index.Remove(instance);
-        instance.TakesCurrentVersion = !workflows.Context.Earlier.ContinuesInOwnVersion && instance.FollowsWorkersVersions
-            && string.IsNullOrEmpty(action.Version) && instance.DefaultsOn(worker, workflows.Instances.Find) >= CurrentVersion.ContinuedFrom;
+        instance.TakesCurrentVersion = string.IsNullOrEmpty(action.Version) && CurrentVersion.FollowsContinue(workflows, instance, worker);
         BeginExecution(instance, start with
         {
             Data = action.Data,
