@@ -242,6 +242,16 @@ public sealed class StateWaitTests : ServiceDeployments
     }
 
     [Fact]
+    public async Task A_selected_value_that_its_declared_type_would_lose_waits_for_a_fix()
+    {
+        await DeployAsync(context => context.WaitUntilAsync<Shelf, Offer>("tea", _ => true, _ => new DiscountedOffer(100, 30)));
+
+        await StartAsync();
+
+        Assert.Contains(nameof(DiscountedOffer), await ProblemAsync(WaitProblem.Stalled));
+    }
+
+    [Fact]
     public async Task A_declared_refusal_of_a_look_reaches_the_code()
     {
         await DeployServiceAsync(
@@ -349,6 +359,10 @@ public sealed class StateWaitTests : ServiceDeployments
         await Cluster.Streams.Of<Shelf>().UpdateAsync(key, _ => [new Filled(units)]);
         await Clock.SettleAsync();
     }
+
+    private record Offer(int Price);
+
+    private sealed record DiscountedOffer(int Price, int Discount) : Offer(Price);
 
     [Topic("crates")]
     private sealed record Packed;

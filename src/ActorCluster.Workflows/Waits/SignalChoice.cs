@@ -1,3 +1,4 @@
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
@@ -14,6 +15,7 @@ internal sealed class SignalChoice(TaskOrchestrationContext context, WorkflowSig
 
     public async Task<FirstSignal> RunAsync()
     {
+        RunningTurn.Current?.AwaitedSignals.UnionWith(signals.Select(signal => signal.EventName));
         using var end = new CancellationTokenSource();
         try
         {

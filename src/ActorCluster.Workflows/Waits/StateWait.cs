@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
@@ -42,13 +43,21 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         var key = id as string ?? StreamKey.Of(id);
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        var turn = RunningTurn.Current;
         return new(topic, key, LookAsync);
 
         async Task<Look> LookAsync(AtomicCommit commit)
         {
             var state = await commit.LoadAsync<T>(key).ConfigureAwait(false);
             var version = commit.Loads!.Find<T>(topic, key)!.Version;
-            return condition(state) ? new(version, IsMet: true, select(state)) : new(version, IsMet: false, Value: null);
+            if (!condition(state))
+            {
+                return new(version, IsMet: false, Value: null);
+            }
+
+            var selected = select(state);
+            turn!.Values!.Check(turn, DeclaredValue.Of(selected));
+            return new(version, IsMet: true, selected);
         }
     }
 
@@ -87,7 +96,8 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         }
 
         var value = result[MetPrefix.Length..^1];
-        return new(hasTimedOut: false, value == "null" ? default! : (TResult)turn.Converter!.Deserialize(value, typeof(TResult))!);
+        var selected = value == "null" ? default : (TResult?)turn.Values!.Converter.Deserialize(value, typeof(TResult));
+        return new(hasTimedOut: false, selected!);
     }
 
     /// <summary>The key is the input too, so that a history shows it.</summary>

@@ -85,7 +85,7 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
         workflows.Lifecycle.Start(Id, ToEvent(), Hub, Replaces, PrefersCurrentVersion) ? 1 : 0;
 }
 
-/// <summary>A commit's start, which replaces an instance of the same workflow if retention could have removed that.</summary>
+/// <summary>A commit's start, which replaces an instance of the same workflow if that has ended without a problem.</summary>
 internal sealed record StartAnew(StartWorkflow Start) : WorkflowOperation
 {
     public override string? Subject => Start.Subject;
