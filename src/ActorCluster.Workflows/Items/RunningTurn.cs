@@ -3,6 +3,7 @@ using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Values;
+using ActorCluster.Workflows.Waits;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Items;
@@ -31,6 +32,8 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
         || request.PastEvents.Any(each => each.EventSent?.Name == CanceledRun.NoticeEvent);
 
     public TurnSteps Steps { get; } = new();
+
+    public TurnWaits Waits { get; } = new(request);
 
     /// <summary>Null until the code runs.</summary>
     public WorkerValues? Values { get; set; }

@@ -60,6 +60,7 @@ internal sealed class WorkflowRuns(
         finally
         {
             turn.Watch?.NoteEndOfCode();
+            turn.Waits.HasCodeEnded = true;
         }
     }
 

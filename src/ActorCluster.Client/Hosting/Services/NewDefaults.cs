@@ -53,6 +53,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>A replay compares the stream of each update, and not only its topic.</summary>
     public bool ComparesStreamsOfUpdates => Release >= ReleaseDefaults.V0_11;
 
+    /// <summary>A wait of the test clock throws if a workflow has failed, or if a handler keeps failing.</summary>
+    public bool FailsTestsAtFailures => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>The service's period for completed workflows also covers canceled ones.</summary>
+    public bool ExpiresCanceledWorkflows => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>
     /// Only a declared exception of a decision is a refusal, and gets a 4xx status. A workflow waits for the fix of any other. A decision
     /// that throws dooms its commit.
@@ -65,7 +71,8 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
-    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.
+    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space. From 11 on, the nodes give it the
+    /// newest version when it continues as new.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 

@@ -76,6 +76,12 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Neither a result that a cancel keeps from being recorded, nor a failed child of a completed parent, is a problem.</summary>
     public bool OverlooksLostWork => agreedFormat < LogFormat.DeclaredOutcomes;
 
+    /// <summary>A workflow's wait for a state is an activity like any other.</summary>
+    public bool KnowsNoStateWaits => agreedFormat < LogFormat.DeclaredOutcomes;
+
+    /// <summary>An instance that continues as new keeps its version, whatever its defaults.</summary>
+    public bool ContinuesInOwnVersion => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -10,6 +11,16 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal static class CurrentVersion
 {
+    private const int DefaultsThatContinueInIt = 11;
+
+    /// <summary>
+    /// Whether a continue-as-new counts as such a start. The last worker's defaults decide, and not those of the execution that ends, so
+    /// an instance gets the new version with its first continue-as-new after a deployment. Call it when the history is cleared.
+    /// </summary>
+    public static bool FollowsContinue(WorkflowStore workflows, Instance instance, Worker worker) =>
+        !workflows.Context.Earlier.ContinuesInOwnVersion && instance.FollowsWorkersVersions
+        && instance.DefaultsOn(worker, workflows.Instances.Find) >= DefaultsThatContinueInIt;
+
     public static void Assign(WorkflowStore workflows, Instance instance, WorkItem firstTurn)
     {
         var newest = workflows.Work.FindWorker(firstTurn.Worker)!.NewestVersionOf(WorkKind.Turn, instance.Name);

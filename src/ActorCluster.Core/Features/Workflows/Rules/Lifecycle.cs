@@ -50,7 +50,11 @@ internal class Lifecycle(WorkflowStore workflows)
     }
 
     /// <summary>Activities of the old execution still run, but their results are dropped. External events pass to the new one.</summary>
-    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack)
+    /// <param name="instance">The instance.</param>
+    /// <param name="action">Its continue-as-new.</param>
+    /// <param name="handedBack">The events that the code has not read.</param>
+    /// <param name="worker">The worker of the last turn.</param>
+    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack, Worker worker)
     {
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
         var carried = InOrderOfArrival(instance, handedBack, unread);
@@ -63,6 +67,7 @@ internal class Lifecycle(WorkflowStore workflows)
         CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
         workflows.Index.Remove(instance);
+        instance.TakesCurrentVersion = string.IsNullOrEmpty(action.Version) && CurrentVersion.FollowsContinue(workflows, instance, worker);
         BeginExecution(instance, start with
         {
             Data = action.Data,
@@ -278,7 +283,7 @@ internal class Lifecycle(WorkflowStore workflows)
     {
         if (instance.HasWaits)
         {
-            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child)
+            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child or WorkKind.Wait)
                 .ForEach(workflows.Work.Remove);
             instance.HasWaits = false;
         }

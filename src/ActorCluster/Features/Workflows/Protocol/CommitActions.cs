@@ -1,11 +1,13 @@
 using ActorCluster.Access;
 using ActorCluster.Admission;
+using ActorCluster.Audit;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Events;
 using ActorCluster.Grpc;
 using ActorCluster.Kv;
@@ -84,6 +86,39 @@ internal sealed class CommitActions(
         {
             return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
         }
+    }
+
+    /// <summary>A wait for a state tells when its stream changes, so it needs the permission to read that. Other events pass.</summary>
+    public async ValueTask<WorkflowEvent> AuthorizeWaitAsync(WorkflowEvent action, UnaryCall call)
+    {
+        if (StateWaits.StreamOf(action) is not { } stream)
+        {
+            return action;
+        }
+
+        try
+        {
+            await gate.CheckAsync(call, caller => AuthorizeAsync(caller, [], [new(stream.Topic, stream.Key, Version: 0)]));
+            return action;
+        }
+        catch (AccessRefusedException refusal) when (refusal.Code == Client.Wire.GrpcStatusCode.PermissionDenied)
+        {
+            return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
+        }
+    }
+
+    /// <summary>Why the members cannot record a response's waits for states yet; null if they can, or if it has none.</summary>
+    public async ValueTask<WorkflowFailure?> ObstacleOfWaitsAsync(CompleteWork response, CancellationToken cancellation)
+    {
+        if (WorkflowCoding.KindOf(response) != LogKind.StateWaits)
+        {
+            return null;
+        }
+
+        var need = new FormatNeed("a workflow's wait for a state", AuditedCall.Current?.Caller);
+        return await formats.RequireAsync(LogFormat.ThatAdded(LogKind.StateWaits), need, cancellation) is { } refusal
+            ? new(WorkflowNames.Stalled, $"its wait for a state cannot begin: {refusal}")
+            : null;
     }
 
     private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, AddedHeaders headers)
