@@ -1,5 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,7 +17,8 @@ public static class ErrorMiddleware
     /// Responds with problem details if the rest of a request fails with an error of the cluster or of the workflow client: 404 for
     /// something missing, 409 for a conflict, and 503 for an outage, an overload or a full cluster. The member <c>code</c> is one of
     /// <see cref="ErrorCodes"/>. The error's own message can name nodes and data, so only the log gets it. All other exceptions pass,
-    /// because they are the service's own faults, such as a missing permission.
+    /// because they are the service's own faults, such as a missing permission. With the defaults of 0.11, a declared refusal gets the
+    /// status of its <c>AddRefusal</c>, the code <c>refused</c>, and its own message.
     /// </summary>
     /// <param name="app">The pipeline, after any <c>UseExceptionHandler</c>.</param>
     public static IApplicationBuilder UseActorClusterErrors(this IApplicationBuilder app)
@@ -23,13 +26,15 @@ public static class ErrorMiddleware
         ArgumentNullException.ThrowIfNull(app);
         var foreign = app.ApplicationServices.GetService<IForeignFailures>();
         var log = app.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("ActorCluster.Requests");
+        var declared = app.ApplicationServices.GetServices<DeclaredRefusal>();
+        var refusals = new Refusals { Declared = NewDefaults.Of(app.ApplicationServices).DeclaresRefusals ? [.. declared] : [] };
         return app.Use(async (context, next) =>
         {
             try
             {
                 await next(context);
             }
-            catch (Exception failure) when (!context.Response.HasStarted && ProblemOf(CodeOf(failure)) is { } problem)
+            catch (Exception failure) when (!context.Response.HasStarted && (RefusalOf(failure) ?? ProblemOf(CodeOf(failure))) is { } problem)
             {
                 var level = problem.IsOutage ? LogLevel.Warning : LogLevel.Information;
                 log.Log(
@@ -38,6 +43,10 @@ public static class ErrorMiddleware
                 await RespondAsync(context, problem);
             }
         });
+
+        Problem? RefusalOf(Exception failure) => refusals.Find(failure) is { } refusal
+            ? new(ErrorCodes.Refused, refusal.Status ?? DeclaredRefusal.UsualStatus, failure.Message)
+            : null;
 
         string? CodeOf(Exception failure) => failure is ActorClusterException own ? own.Code : foreign?.CodeOf(failure);
     }

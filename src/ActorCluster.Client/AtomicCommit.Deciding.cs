@@ -110,7 +110,7 @@ public sealed partial class AtomicCommit
 
             if (Loads is { Refusals.AreRequired: true, Thrown: { } ignored })
             {
-                ExceptionDispatchInfo.Throw(Loads.Failure ?? new DoomedCommitException(ignored));
+                ExceptionDispatchInfo.Throw(Loads.Failure ?? MistakeException.Doomed(ignored));
             }
         }
         finally
@@ -151,7 +151,7 @@ public sealed partial class AtomicCommit
         where T : class
     {
         var (loads, topic, key) = StreamOf<T>(id);
-        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, key, requestId, decide));
+        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, id, key, requestId, decide));
     }
 
     private Task<DecisionResult<T>> TryRunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>> decide)
@@ -162,11 +162,11 @@ public sealed partial class AtomicCommit
         {
             try
             {
-                return new(await DecideAsync(loads, topic, key, requestId, decide).ConfigureAwait(false), Refusal: null);
+                return new(await DecideAsync(loads, topic, id, key, requestId, decide).ConfigureAwait(false), Refusal: null);
             }
             catch (Exception refusal) when (loads.Failure is null && loads.Refusals.Find(refusal) is not null)
             {
-                return new(await DecideAsync<T>(loads, topic, key, requestId: null, decide: null).ConfigureAwait(false), refusal);
+                return new(await DecideAsync<T>(loads, topic, id, key, requestId: null, decide: null).ConfigureAwait(false), refusal);
             }
         });
     }
@@ -185,9 +185,11 @@ public sealed partial class AtomicCommit
     }
 
     private async Task<T?> DecideAsync<T>(
-        CommitLoads loads, string topic, string key, string? requestId, Func<T?, IEnumerable<object>>? decide)
+        CommitLoads loads, string topic, object id, string key, string? requestId, Func<T?, IEnumerable<object>>? decide)
         where T : class
     {
+        AggregateGuard.CheckUse<T>(loads.Calls, topic);
+        AggregateGuard.CheckId<T>(loads.Calls, id);
         var earlier = EventsOfStream(topic, key, headers: null);
         var (stream, state) = await StateOfAsync<T>(loads, topic, key, earlier).ConfigureAwait(false);
         var isRepeat = requestId is not null

@@ -1,10 +1,14 @@
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
 /// <content>The forgetting of streams.</content>
 public sealed partial class AtomicCommit
 {
+    /// <summary>Only the client that sends the commit knows its defaults.</summary>
+    private Action<ClusterCalls>? _checksOfIds;
+
     /// <summary>Whether the handler has erased the stream of its own event, which therefore cannot be acknowledged any more.</summary>
     internal bool IsEventErased { get; set; }
 
@@ -31,6 +35,7 @@ public sealed partial class AtomicCommit
         where T : class
     {
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        _checksOfIds += calls => AggregateGuard.CheckId<T>(calls, id);
         return Forget(topic, id as string ?? StreamKey.Of(id), workflowIds);
     }
 }

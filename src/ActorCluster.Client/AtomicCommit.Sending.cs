@@ -43,11 +43,11 @@ public sealed partial class AtomicCommit
     /// <exception cref="InvalidOperationException">The client refuses unchecked appends, and the commit has one.</exception>
     internal void RequireChecked(ClusterCalls calls)
     {
-        var guard = AppendGuard.Of(calls);
-        guard.Check(_batches);
+        _checksOfIds?.Invoke(calls);
+        AppendGuard.Check(calls, _batches);
         if (_loadedTwice is var (topic, key))
         {
-            guard.RefuseSecondLoad(topic, key);
+            AppendGuard.Of(calls).RefuseSecondLoad(topic, key);
         }
     }
 

@@ -67,11 +67,11 @@ public static class DbContextServices
         services.GuardContext<TContext>();
         services.ReapTransactions<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
-            new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)),
-            new(() => ClusterOf(provider), age, TimeOf(provider)),
+            new(() => ClusterOf(provider).Api.Topics, TimeOf(provider), LogOf(provider)),
+            new(() => ClusterOf(provider).Api, age, TimeOf(provider)),
             () => new SpaceRule(ClusterOf(provider), null).Own));
         return services.AddWorker((provider, loggers) =>
-            new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider), age, TimeOf(provider), loggers));
+            new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider).Api, age, TimeOf(provider), loggers));
     }
 
     /// <summary>
@@ -90,8 +90,13 @@ public static class DbContextServices
             var tables = new AggregateTables<TContext>([]);
             DatabaseOf<TContext>(host).Validate(db =>
                 tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, NewDefaults.Of(host), LogOf(host))));
-            var values = (ClusterOf(host) as ActorClusterClient)?.Calls.Values ?? ValueSerializer.Default;
-            tables.All.ForEach(table => JsonColumn.Use(table.Class, values));
+            var calls = ClusterOf(host).Client?.Calls;
+            foreach (var table in tables.All)
+            {
+                JsonColumn.Use(table.Class, calls?.Values ?? ValueSerializer.Default);
+                calls?.State.Get<AppendGuard>().NoteUse(table.Topic, table.Class);
+            }
+
             return tables;
         });
         services.ConfigureDbContext<TContext>(options => options.UseAggregateTables());
@@ -308,7 +313,7 @@ public static class DbContextServices
 
         services.AddSingleton<IHostedService>(host => new ProviderWarning(DatabaseOf<TContext>(host), LogOf(host)));
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
-            new TenantGuard(new(host.GetService<IActorCluster>, TimeOf(host), LogOf(host))));
+            new TenantGuard(new(() => HostCluster.In(host)?.Client, TimeOf(host), LogOf(host))));
         services.ConfigureDbContext<TContext>((host, options) =>
             options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext))));
     }
@@ -364,12 +369,12 @@ public static class DbContextServices
 
     private static ILogger LogOf(IServiceProvider provider) => LoggersOf(provider).CreateLogger(Worker.TelemetryName);
 
-    private static IActorCluster ClusterOf(IServiceProvider provider) => provider.GetService<IActorCluster>()
+    private static HostCluster ClusterOf(IServiceProvider provider) => HostCluster.In(provider)
         ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");
 
-    /// <summary>A wrapper hides the client that has the host's registrations.</summary>
+    /// <summary>A mock has no client with the host's registrations.</summary>
     private static EventHeaders HeadersOf(IServiceProvider provider) =>
-        ClusterOf(provider) is ActorClusterClient client ? EventHeaders.Of(client.Calls) : HeaderRegistration.Fill(new(), provider);
+        ClusterOf(provider).Client is { } client ? EventHeaders.Of(client.Calls) : HeaderRegistration.Fill(new(), provider);
 
     private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
 

@@ -18,10 +18,10 @@ public sealed class DbProjections<TContext>
     where TContext : DbContext
 {
     private readonly ProjectionSet _projections;
-    private readonly IActorCluster _cluster;
+    private readonly HostCluster _cluster;
     private readonly IHostApplicationLifetime? _host;
 
-    internal DbProjections(ProjectionSet projections, IActorCluster cluster, IHostApplicationLifetime? host)
+    internal DbProjections(ProjectionSet projections, HostCluster cluster, IHostApplicationLifetime? host)
     {
         _projections = projections;
         _cluster = cluster;
@@ -165,7 +165,7 @@ public sealed class DbProjections<TContext>
     /// <summary>The instances look for work in an idle space only after a write there.</summary>
     private Task WakeSpaceAsync(ProjectionDefinition definition, CancellationToken cancellation) => definition.Spaces is null
         ? Task.CompletedTask
-        : _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellation);
+        : _cluster.Api.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellation);
 
     private string NameOf<T>() => _projections.NamesOf(typeof(T)) switch
     {

@@ -25,7 +25,7 @@ public sealed class Outbox<TContext>
     where TContext : DbContext
 {
     private readonly Database _database;
-    private readonly IActorCluster _cluster;
+    private readonly HostCluster _cluster;
     private readonly SpaceRule _spaces;
     private readonly PayloadSerializer _payloads;
     private readonly CommitSignal _signal;
@@ -34,13 +34,13 @@ public sealed class Outbox<TContext>
     private readonly ILogger _log;
 
     internal Outbox(
-        Database database, IActorCluster cluster, SpacePattern? spaces, CommitSignal signal, RelayedDatabase relayed, TimeProvider time,
+        Database database, HostCluster cluster, SpacePattern? spaces, CommitSignal signal, RelayedDatabase relayed, TimeProvider time,
         ILogger log)
     {
         _database = database;
         _cluster = cluster;
         _spaces = new(cluster, spaces);
-        _payloads = new(cluster);
+        _payloads = new(cluster.Client ?? cluster.Api);
         _signal = signal;
         _relayed = relayed;
         _time = time;

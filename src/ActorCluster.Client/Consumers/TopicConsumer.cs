@@ -11,12 +11,13 @@ namespace ActorCluster.Client.Consumers;
 /// One member of a group, which rejoins after any failure. It asks only for as many events as it can start at once, so no event waits here
 /// while another process is idle, and a stop has no prefetched events to drain. A commit brings its slot's <see cref="NextEvent"/>.
 /// </summary>
-internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient topics, IServiceProvider services, ConsumerLog log)
+internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster cluster, IServiceProvider services, ConsumerLog log)
 {
     private static readonly Backoff Pauses = new(BatchRules.RetryPause, TimeSpan.FromSeconds(5));
     private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
 
+    private readonly ITopicsClient _topics = cluster.Api.Topics;
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _aborting = new();
     private Task _running = Task.CompletedTask;
@@ -42,26 +43,25 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     /// <summary>Why the consumer receives no events; null if it does.</summary>
     public string? Problem => _problem?.Text;
 
-    /// <summary>Null unless the host is a named service, and its cluster is no mock or wrapper.</summary>
+    /// <summary>Null unless the host is a named service, and its cluster is no mock.</summary>
     public GroupOwnership? Ownership { get; private init; } =
-        topics is TopicsClient client && services.GetService<ServiceClaims>() is { } claims
+        cluster.Client is { } client && services.GetService<ServiceClaims>() is { } claims
             ? new(client.Calls, definition, claims, log)
             : null;
 
-    private EventDispatcher Dispatcher { get; init; } = topics is TopicsClient { Calls: var cluster }
-        ? new(definition, services, log, cluster.Time, cluster.Skipping)
-        : new(definition, services, log, TimeProvider.System, skipping: null);
+    private EventDispatcher Dispatcher { get; init; } =
+        new(definition, services, log, cluster.Client?.Calls.Time ?? TimeProvider.System, cluster.Client?.Calls.Skipping);
 
-    private TimeProvider Time => (topics as TopicsClient)?.Calls.PollingTime ?? TimeProvider.System;
+    private TimeProvider Time => cluster.Client?.Calls.PollingTime ?? TimeProvider.System;
 
-    private ConsumerFilter Filter => field ??= new(definition, topics as TopicsClient, Member, log);
+    private ConsumerFilter Filter => field ??= new(definition, cluster.Client?.Topics, Member, log);
 
     public bool IsRunning => !_running.IsCompleted;
 
     public void Start() => _running = Task.Run(RunAsync);
 
     /// <summary>The same member, which can start after this one has stopped.</summary>
-    public TopicConsumer Successor() => new(definition, topics, services, log)
+    public TopicConsumer Successor() => new(definition, cluster, services, log)
     {
         From = From,
         Slots = Slots,
@@ -185,7 +185,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         definition.EnsureServices(services);
         foreach (var type in definition.Methods.Classes)
         {
-            (topics as TopicsClient)?.Calls.Values.Check(type);
+            cluster.Client?.Calls.Values.Check(type);
         }
 
         await ConfigureAsync().ConfigureAwait(false);
@@ -208,7 +208,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         if (options.Group is not null || (From != TopicStart.First && !exists))
         {
             var settings = options.Group is { Filter: not null } given ? given with { Filter = Filter.Own } : options.Group ?? new();
-            await topics.ConfigureGroupAsync(topic, group, settings, From, _stopping.Token).ConfigureAwait(false);
+            await _topics.ConfigureGroupAsync(topic, group, settings, From, _stopping.Token).ConfigureAwait(false);
         }
 
         if (!exists)
@@ -218,10 +218,10 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     }
 
     private Task<GroupSummary?> GetGroupAsync(CancellationToken cancellation) =>
-        topics.GetGroupAsync(definition.Topic, definition.Group, cancellation);
+        _topics.GetGroupAsync(definition.Topic, definition.Group, cancellation);
 
     private async Task<bool> GroupExistsAsync() =>
-        (await topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false)).Any(each => each.Group == definition.Group);
+        (await _topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false)).Any(each => each.Group == definition.Group);
 
     private async Task ReceiveAsync()
     {
@@ -286,7 +286,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     /// <returns>The event that the handler's commit has brought. A decorator must see each event, so it gets none that way.</returns>
     private async Task<ReceivedEvent?> HandleAsync(ReceivedEvent received, Task earlier, CancellationToken ended)
     {
-        var next = topics is TopicsClient ? new NextEvent(definition.Options.Concurrency, HasEnded) : null;
+        var next = _topics is TopicsClient ? new NextEvent(definition.Options.Concurrency, HasEnded) : null;
         await DispatchAsync(received, earlier, next).ConfigureAwait(false);
         try
         {
@@ -318,7 +318,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     /// <summary>A group that was deleted under this consumer stays deleted: a new one would handle the whole topic again.</summary>
     private async Task<IAsyncEnumerable<ReceivedEvent>> JoinAsync()
     {
-        if (topics is TopicsClient client)
+        if (_topics is TopicsClient client)
         {
             var calls = new GroupCalls(client.Calls.Bound(), definition.Topic, definition.Group, Member)
             {
@@ -334,11 +334,11 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         {
             await (_hasJoined
                 ? throw new InvalidOperationException($"topic '{definition.Topic}' has no group '{definition.Group}'")
-                : topics.ConfigureGroupAsync(definition.Topic, definition.Group, new(), default, _stopping.Token)).ConfigureAwait(false);
+                : _topics.ConfigureGroupAsync(definition.Topic, definition.Group, new(), default, _stopping.Token)).ConfigureAwait(false);
         }
 
         Answered(hasLeader: true, generation: 0);
-        return topics.ReceiveAsync(definition.Topic, definition.Group, maxEvents: 1, Member);
+        return _topics.ReceiveAsync(definition.Topic, definition.Group, maxEvents: 1, Member);
     }
 
     private void Answered(bool hasLeader, long generation)

@@ -7,6 +7,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -76,34 +77,36 @@ public static class ActorClusterClientServices
     }
 
     /// <summary>The parts come from the registered root, so a test that replaces the root replaces them too.</summary>
-    internal static void AddClusterApi(this IServiceCollection services, Func<IServiceProvider, IActorCluster> create)
+    internal static void AddClusterApi(this IServiceCollection services, Func<IServiceProvider, ActorClusterClient> create)
     {
         services.TryAddSingleton<CheckedCluster>();
-        services.AddSingleton(provider =>
+        services.TryAddSingleton<HostCluster.Made>();
+        services.AddSingleton<IActorCluster>(provider =>
         {
-            var cluster = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
-            if ((cluster as ActorClusterClient)?.Calls.State is { } state)
-            {
-                state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
-                var cache = state.Get<AggregateCache>();
-                cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
-                HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
-                state.Get<HandlerLoads.Rules>().RefusesOwnErasure = NewDefaults.Of(provider).RefusesOwnErasure;
-                state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
-                state.Get<Refusals>().AreRequired = NewDefaults.Of(provider).DeclaresRefusals;
-                state.Get<DecisionFaults>().AreOn = NewDefaults.Of(provider).RepeatsDecisionsInFaultMode;
-                if (NewDefaults.Of(provider).RefusesUncheckedAppends)
-                {
-                    state.Get<AppendGuard>().TurnOn(provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class)));
-                }
-            }
-
-            return cluster;
+            var client = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
+            Configure(client.Calls.State, provider);
+            provider.GetRequiredService<HostCluster.Made>().Client = client;
+            return client;
         });
         foreach (var part in typeof(IActorCluster).GetProperties())
         {
             services.TryAddSingleton(part.PropertyType, provider => part.GetValue(provider.GetRequiredService<IActorCluster>())!);
         }
+    }
+
+    private static void Configure(ClientState state, IServiceProvider provider)
+    {
+        var defaults = NewDefaults.Of(provider);
+        state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+        var cache = state.Get<AggregateCache>();
+        cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
+        HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
+        state.Get<HandlerLoads.Rules>().RefusesOwnErasure = defaults.RefusesOwnErasure;
+        state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
+        state.Get<Refusals>().AreRequired = defaults.DeclaresRefusals;
+        state.Get<DecisionFaults>().AreOn = defaults.RepeatsDecisionsInFaultMode;
+        var registered = provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class));
+        state.Get<AppendGuard>().TurnOn(defaults.Guards, registered);
     }
 
     /// <summary>Creates the client when the host starts, so that invalid settings do not wait for the first request.</summary>

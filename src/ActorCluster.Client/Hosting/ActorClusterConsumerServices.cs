@@ -132,6 +132,6 @@ public static class ActorClusterConsumerServices
 
         // A new tenant may publish before this process has noticed it.
         var from = space.IsNew && definition.Options.From == TopicStart.Now ? TopicStart.First : definition.Options.From;
-        return new(new TopicConsumer(definition, space.Cluster.Topics, services, log) { From = from });
+        return new(new TopicConsumer(definition, HostCluster.Of(space.Cluster), services, log) { From = from });
     }
 }

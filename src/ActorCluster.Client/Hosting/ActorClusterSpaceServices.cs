@@ -20,7 +20,7 @@ public static class ActorClusterSpaceServices
         /// <summary>A host constructs all its services before it starts the first, so their order does not matter.</summary>
         public Requirement(IServiceProvider services)
         {
-            if (services.GetService<IActorCluster>() is not ActorClusterClient { Calls.FollowsScope: true } cluster)
+            if (HostCluster.In(services)?.Client is not { Calls.FollowsScope: true } cluster)
             {
                 throw new InvalidOperationException("RequireSpaceScope needs the cluster of AddActorCluster() or AddActorClusterClient()");
             }

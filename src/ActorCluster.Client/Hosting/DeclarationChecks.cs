@@ -24,8 +24,8 @@ internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLife
             mistakes.AddRange(services.GetServices<RegisteredAggregate>().SelectMany(each => each.DescribePassedOver()));
         }
 
-        // A mock or a decorator does not tell its JSON options, whose converters may read any class.
-        if (services.GetService<IActorCluster>() is ActorClusterClient client)
+        // A mock does not tell its JSON options, whose converters may read any class.
+        if (HostCluster.In(services)?.Client is { } client)
         {
             var classes = registrations.SelectMany(each => each.Topic?.Classes ?? []).Select(each => each.Type).Distinct();
             mistakes.AddRange(classes.Where(type => !type.IsGenericType).Select(type => Check(type, client.Calls.Values)).OfType<string>());

@@ -18,12 +18,12 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
 
     public HostedConsumers(IEnumerable<ConsumerDefinition> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
-        var cluster = services.GetService<IActorCluster>()
+        var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("AddConsumer needs a cluster: call AddActorCluster() or AddActorClusterClient()");
         _handover = services.GetRequiredService<Handover>();
         var log = loggers.CreateLogger(ConsumerLog.Category);
         var own = definitions.Where(each => each.Spaces is null);
-        All = [.. own.Select(each => new TopicConsumer(each, cluster.Topics, services, new(log, each.Topic, each.Group)))];
+        All = [.. own.Select(each => new TopicConsumer(each, cluster, services, new(log, each.Topic, each.Group)))];
     }
 
     public List<TopicConsumer> All { get; }

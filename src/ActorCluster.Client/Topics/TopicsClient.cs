@@ -38,7 +38,7 @@ public sealed partial class TopicsClient : ITopicsClient
         // A collection that changes between two looks would move the offsets of other callers.
         events = Written(events, EventHeaders.Of(_calls).Collect());
         EventBatch[] batches = [new(topic, events)];
-        AppendGuard.Of(_calls).Check(batches);
+        AppendGuard.Check(_calls, batches);
         HandlerLoads.In(_calls.Space)?.Forget(batches);
 
         // A request belongs to one trace, and to one run of a test's fault mode.
@@ -115,7 +115,7 @@ public sealed partial class TopicsClient : ITopicsClient
     {
         var headers = EventHeaders.Of(_calls).Collect();
         EventBatch[] written = [.. batches.Select(each => each with { Events = Written(each.Events, headers) })];
-        AppendGuard.Of(_calls).Check(written);
+        AppendGuard.Check(_calls, written);
         HandlerLoads.In(_calls.Space)?.Forget(written);
         return written;
     }

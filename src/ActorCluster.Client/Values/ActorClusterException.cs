@@ -39,7 +39,7 @@ public static class ErrorCodes
     /// <summary>It exists already, or has changed meanwhile.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>A decision in a workflow has thrown an exception. Nothing was done.</summary>
+    /// <summary>A decision has refused, in a workflow or in a web request. Nothing was done.</summary>
     public const string Refused = "refused";
 
     /// <summary>The revision is gone.</summary>

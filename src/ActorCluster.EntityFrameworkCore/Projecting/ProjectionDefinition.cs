@@ -31,7 +31,7 @@ internal sealed record ProjectionDefinition(
 /// <param name="Local">What this instance's runner and callers share.</param>
 /// <param name="Log">The host's log.</param>
 internal sealed record ProjectionSite(
-    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, LocalProjection Local,
+    string Name, string Topic, HostCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, LocalProjection Local,
     ILogger Log)
 {
     /// <summary>Null unless the projection follows further topics.</summary>

@@ -20,7 +20,7 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall e
     private readonly string _name = projection.Name + Suffix;
 
     public Task<ErasuresReply> ReadAfterAsync(long erasure, CancellationToken cancellation) =>
-        new ErasureList(((ActorClusterClient)projection.Cluster).Calls, projection.Topic).ReadAfterAsync(erasure, PageSize, cancellation);
+        new ErasureList(projection.Client!.Calls, projection.Topic).ReadAfterAsync(erasure, PageSize, cancellation);
 
     public async Task<ProjectionProgress> AddToAsync(ProjectionProgress progress, CancellationToken cancellation)
     {

@@ -13,7 +13,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>The projections of one context, and the background work that runs them.</summary>
 internal sealed class ProjectionSet(
-    List<ProjectionDefinition> all, Database database, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
+    List<ProjectionDefinition> all, Database database, HostCluster cluster, TimeProvider time, ILoggerFactory loggers)
 {
     private readonly ILogger _log = loggers.CreateLogger(Worker.TelemetryName);
     private readonly ConcurrentDictionary<string, LocalProjection> _locals = [];
@@ -51,7 +51,7 @@ internal sealed class ProjectionSet(
 
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {
-        var runner = new ProjectionRunner(database, Open(definition, space: null), definition.ShownName, cluster, time, loggers);
+        var runner = new ProjectionRunner(database, Open(definition, space: null), definition.ShownName, cluster.Api, time, loggers);
         var watch = new ProjectionWatch(runner, time, loggers);
         return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers) { Instance = Instance }];
     }
@@ -70,7 +70,8 @@ internal sealed class ProjectionSet(
         {
             var runner = new ProjectionRunner(database, Open(definition, space.Name), definition.ShownName, space.Cluster, time, loggers);
             var watch = new ProjectionWatch(runner, time, loggers);
-            return new ProjectionJob(runner, watch, new(watch, definition.ShownName, database, space.Cluster, time, loggers));
+            var reporter = new TableReporter(watch, definition.ShownName, database, HostCluster.Of(space.Cluster), time, loggers);
+            return new ProjectionJob(runner, watch, reporter);
         })
         {
             Part = (PartKind.Table, definition.ShownName),

@@ -28,7 +28,7 @@ internal sealed record TopicEnd(long LastOffset)
 }
 
 /// <summary>Reads a projection's topic, and checks that it still continues the projection's position.</summary>
-internal sealed class ProjectionSource(IActorCluster cluster, string topic)
+internal sealed class ProjectionSource(HostCluster cluster, string topic)
 {
     public static string ErasuresPath(string topic, string from, int max) => $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
 
@@ -36,10 +36,10 @@ internal sealed class ProjectionSource(IActorCluster cluster, string topic)
     public async Task<TopicEnd> ReadEndAsync(CancellationToken cancellation)
     {
         // The response names the tenant. The node refuses the request if the caller is bound to an earlier one.
-        var calls = (cluster as ActorClusterClient)?.Calls.Bound();
+        var calls = cluster.Client?.Calls.Bound();
         var page = calls is null ? null : await calls.FindAsync(ErasuresPath(topic, from: "", max: 1), cancellation).ConfigureAwait(false);
         var reply = page?.Read<ErasuresReply>();
-        var last = reply?.LastOffset ?? (await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.LastOffset ?? 0;
+        var last = reply?.LastOffset ?? (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.LastOffset ?? 0;
         return new(last)
         {
             HasTime = reply?.LastOffset is not null,
@@ -81,7 +81,7 @@ internal sealed class ProjectionSource(IActorCluster cluster, string topic)
 
     /// <summary>A deleted topic keeps its last offset, and goes on from there.</summary>
     public async Task<long> FirstOffsetAsync(TopicEnd end, CancellationToken cancellation) =>
-        (await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.FirstOffset ?? end.LastOffset + 1;
+        (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.FirstOffset ?? end.LastOffset + 1;
 
     /// <exception cref="ActorClusterException">The next event is removed, or the topic has other events than the applied ones.</exception>
     public async Task RequireAsync(ProjectionProgress progress, CancellationToken cancellation)
@@ -96,7 +96,7 @@ internal sealed class ProjectionSource(IActorCluster cluster, string topic)
     /// <exception cref="ActorClusterException">Retention has removed the next event.</exception>
     public async Task<bool> ContinuesAsync(ProjectionProgress progress, CancellationToken cancellation)
     {
-        var summary = await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false);
+        var summary = await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false);
         if (summary?.FirstOffset is { } first && progress.Position + 1 < first)
         {
             throw new ActorClusterException(
@@ -116,7 +116,7 @@ internal sealed class ProjectionSource(IActorCluster cluster, string topic)
 
     /// <summary>The first event at or after a start, which differs from an offset after an erasure; null at the topic's end.</summary>
     public async Task<Event?> FindAsync(TopicStart from, CancellationToken cancellation) =>
-        await cluster.Topics.ReadAsync(topic, from, cancellationToken: cancellation)
+        await cluster.Api.Topics.ReadAsync(topic, from, cancellationToken: cancellation)
             .FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
 
     public Task<Event?> FindNextAsync(ProjectionProgress progress, CancellationToken cancellation) =>

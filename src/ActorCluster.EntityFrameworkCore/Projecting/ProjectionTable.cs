@@ -25,7 +25,10 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public ILogger Log => site.Log;
 
-    public IActorCluster Cluster => site.Cluster;
+    public IActorCluster Cluster => site.Cluster.Api;
+
+    /// <inheritdoc cref="HostCluster.Client"/>
+    public ActorClusterClient? Client => site.Cluster.Client;
 
     public SharedRow? Shared => site.Shared;
 

@@ -22,7 +22,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="time">The host's clock.</param>
 /// <param name="loggers">The host's logs.</param>
 internal sealed class TableReporter(
-    IRunningProjection projection, string name, Database database, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
+    IRunningProjection projection, string name, Database database, HostCluster cluster, TimeProvider time, ILoggerFactory loggers)
     : Worker($"report of '{name}' of {database.Name}", database, time, loggers)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -31,7 +31,7 @@ internal sealed class TableReporter(
     /// <summary>Each denial is an audit record.</summary>
     private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromSeconds(30);
 
-    private readonly ClusterCalls? _calls = (cluster as ActorClusterClient)?.Calls;
+    private readonly ClusterCalls? _calls = cluster.Client?.Calls;
     private string? _refusal;
     private long? _deniedAt;
 
@@ -149,7 +149,7 @@ internal sealed class TableReporter(
     private async Task TakeRequestsAsync(ProjectionStatus status, CancellationToken stop)
     {
         var id = $"{status.Identity:N}";
-        var waiting = await cluster.Keys.ReadAsync(KeyQuery.Prefix(TableKeys.OfRequests(id)), cancellationToken: stop);
+        var waiting = await cluster.Api.Keys.ReadAsync(KeyQuery.Prefix(TableKeys.OfRequests(id)), cancellationToken: stop);
         string? refusal = null;
         foreach (var request in Enum.GetValues<TableRequest>())
         {
@@ -159,7 +159,7 @@ internal sealed class TableReporter(
             }
 
             var problem = await StartAsync(request, stop);
-            await (problem is null ? cluster.Keys.DeleteIfVersionAsync(key.Key, key.Version, stop) : Task.CompletedTask);
+            await (problem is null ? cluster.Api.Keys.DeleteIfVersionAsync(key.Key, key.Version, stop) : Task.CompletedTask);
             refusal ??= problem;
         }
 

@@ -20,7 +20,7 @@ namespace ActorCluster.EntityFrameworkCore.Relay;
 /// </code>
 /// </summary>
 internal sealed class OutboxRelay(
-    Database database, RelayedDatabase relayed, IActorCluster cluster, CommitSignal signal, TimeSpan pollInterval, OutboxMetrics metrics,
+    Database database, RelayedDatabase relayed, HostCluster cluster, CommitSignal signal, TimeSpan pollInterval, OutboxMetrics metrics,
     TimeProvider time, ILoggerFactory loggers, OutboxTable table)
     : Worker($"outbox of {database.Name}{(table.Space is null ? "" : $" for space {table.Space}")}", database, time, loggers)
 {
@@ -60,7 +60,7 @@ internal sealed class OutboxRelay(
 
         if (await HasWorkAsync(stop))
         {
-            var markers = new MarkerTopic(_tenant?.Cluster ?? cluster, await _table.GetIdentityAsync(stop));
+            var markers = new MarkerTopic(_tenant?.Cluster ?? cluster.Api, await _table.GetIdentityAsync(stop));
             try
             {
                 await RecoverAsync(markers, stop);

@@ -18,10 +18,10 @@ internal sealed record Tenancy(IActorCluster Cluster, long SinceUnixMs, long Loc
     public bool IsFirst => SinceUnixMs == 0;
 
     /// <summary>Null if the space does not serve this user now. The question does not wake the space.</summary>
-    private static async Task<Tenancy?> FindAsync(IActorCluster cluster, string space, TimeProvider time, CancellationToken cancellation)
+    private static async Task<Tenancy?> FindAsync(HostCluster cluster, string space, TimeProvider time, CancellationToken cancellation)
     {
-        var client = cluster.InSpace(space) as ActorClusterClient
-            ?? throw new InvalidOperationException("an outbox for spaces needs the host's own cluster, and no mock or wrapper");
+        var client = cluster.Api.InSpace(space) as ActorClusterClient ?? (ActorClusterClient?)cluster.Client?.InSpace(space)
+            ?? throw new InvalidOperationException("an outbox for spaces needs the host's own cluster, and no mock");
         var askedAt = time.GetUtcNow().ToUnixTimeMilliseconds();
         var response = await client.Calls.GetAsync($"{UsableSpaces.Path}?match={space}", cancellation).ConfigureAwait(false);
         var answeredAt = Math.Max(askedAt, time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -37,7 +37,7 @@ internal sealed record Tenancy(IActorCluster Cluster, long SinceUnixMs, long Loc
     }
 
     /// <exception cref="ActorClusterException">The space does not serve this user now.</exception>
-    public static async Task<Tenancy> RequireAsync(IActorCluster cluster, string space, TimeProvider time, CancellationToken cancellation)
+    public static async Task<Tenancy> RequireAsync(HostCluster cluster, string space, TimeProvider time, CancellationToken cancellation)
     {
         if (await FindAsync(cluster, space, time, cancellation).ConfigureAwait(false) is { } found)
         {
@@ -45,7 +45,7 @@ internal sealed record Tenancy(IActorCluster Cluster, long SinceUnixMs, long Loc
         }
 
         // A request to the space fails with the cause, or makes its node catch up.
-        await cluster.InSpace(space).Leases.GetAsync(1, cancellation).ConfigureAwait(false);
+        await cluster.Api.InSpace(space).Leases.GetAsync(1, cancellation).ConfigureAwait(false);
         return await FindAsync(cluster, space, time, cancellation).ConfigureAwait(false)
             ?? throw new ActorClusterException(ErrorCodes.Unavailable, $"space '{space}' does not serve yet");
     }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.EntityFrameworkCore.Tables;
 
 /// <summary>Asks which tenant has a space's name now, as its <see cref="Incarnation.TenantSinceUnixMs"/>. Thread-safe.</summary>
-internal sealed class PresentTenants(Func<IActorCluster?> cluster, TimeProvider time, ILogger log)
+internal sealed class PresentTenants(Func<ActorClusterClient?> cluster, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
@@ -32,7 +32,7 @@ internal sealed class PresentTenants(Func<IActorCluster?> cluster, TimeProvider 
         }
 
         var isPaused = time.GetUtcNow().ToUnixTimeMilliseconds() < Volatile.Read(ref _pausedUntilUnixMs);
-        if (!isPaused && space != SpaceScope.Default && cluster() is ActorClusterClient client)
+        if (!isPaused && space != SpaceScope.Default && cluster() is { } client)
         {
             await RefreshAsync(client, space, cancellation).ConfigureAwait(false);
         }

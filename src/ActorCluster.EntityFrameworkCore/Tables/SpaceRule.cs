@@ -6,10 +6,10 @@ namespace ActorCluster.EntityFrameworkCore.Tables;
 /// <summary>Chooses the space for a call to an outbox or a projection.</summary>
 /// <param name="cluster">The host's client.</param>
 /// <param name="served">The spaces of the registration; null for the client's own.</param>
-internal sealed class SpaceRule(IActorCluster cluster, SpacePattern? served)
+internal sealed class SpaceRule(HostCluster cluster, SpacePattern? served)
 {
     /// <summary>The space of the host's client. Its rows have no space in their names.</summary>
-    public string Own { get; } = (cluster as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
+    public string Own { get; } = cluster.Client?.Calls.OwnSpace ?? SpaceScope.Default;
 
     public bool ServesCaller => served?.Matches(CallersSpace) ?? CallersSpace == Own;
 
@@ -22,7 +22,7 @@ internal sealed class SpaceRule(IActorCluster cluster, SpacePattern? served)
     {
         if (served is { OnlyName: null })
         {
-            (cluster as ActorClusterClient)?.Calls.Guard.Check();
+            cluster.Client?.Calls.Guard.Check();
         }
 
         var space = CallersSpace;

@@ -57,7 +57,7 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
             services.GetRequiredService<CheckedCluster>().Client = other;
         }
 
-        if (services.GetService<IActorCluster>() is ActorClusterClient client && client == (other ?? client))
+        if (HostCluster.In(services)?.Client is { } client && client == (other ?? client))
         {
             return client;
         }

@@ -26,12 +26,12 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
 
     public HostedSchedules(IEnumerable<RegisteredSchedule> schedules, IServiceProvider services, ILoggerFactory loggers)
     {
-        var cluster = services.GetService<IActorCluster>()
+        var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("AddSchedule needs a cluster: call AddActorCluster() or AddActorClusterClient()");
         var log = loggers.CreateLogger("ActorCluster.Schedules");
-        _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Schedules, log))];
+        _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Api.Schedules, log))];
         _handover = services.GetRequiredService<Handover>();
-        _calls = (cluster as ActorClusterClient)?.Calls;
+        _calls = cluster.Client?.Calls;
     }
 
     /// <exception cref="InvalidOperationException">The cluster has refused a definition.</exception>

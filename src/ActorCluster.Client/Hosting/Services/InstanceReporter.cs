@@ -50,14 +50,22 @@ internal sealed class InstanceReporter : IDisposable
 
     public InstanceReporter(ServiceIdentity identity, IServiceProvider services, ILoggerFactory loggers)
     {
-        var cluster = services.GetService<IActorCluster>()
+        var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("a service needs a cluster: call AddActorCluster() or AddActorClusterClient()");
         _identity = identity;
         _work = new(() => [.. services.GetServices<IHostedWork>()]);
         _log = loggers.CreateLogger(LogCategory);
 
-        // A mock or a wrapper gets no reports. A report names no space in its header, so it wakes none.
-        var calls = (cluster as ActorClusterClient)?.Calls;
+        var calls = cluster.Client?.Calls;
+        if (calls is null)
+        {
+            _log.LogWarning(
+                "Service {Service} claims no names and sends no reports, because its IActorCluster is a mock, or wraps another client "
+                + "than that of AddActorCluster or AddActorClusterClient",
+                identity.Name);
+        }
+
+        // A report names no space in its header, so it wakes none.
         _calls = calls?.InSpace(null).WithOwnChoice().WithTimeout(AttemptTimeout);
         _space = calls?.OwnSpace;
     }

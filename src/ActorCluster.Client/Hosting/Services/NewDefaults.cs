@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -46,6 +47,13 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// that throws dooms its commit.
     /// </summary>
     public bool DeclaresRefusals => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>
+    /// The guards apply to each class that is used as an aggregate. They also refuse a subclass's <c>Apply</c>, a delayed event, and
+    /// another aggregate's typed ID. The defaults of 0.10 warn of those.
+    /// </summary>
+    public GuardLevel Guards =>
+        Release >= ReleaseDefaults.V0_11 ? GuardLevel.Everywhere : RefusesUncheckedAppends ? GuardLevel.Registered : GuardLevel.Off;
 
     /// <summary>A test's fault mode also runs decisions twice.</summary>
     public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;

@@ -43,10 +43,10 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
 
     public ServedSpaces(IEnumerable<SpaceJobDefinition[]> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
-        if (services.GetService<IActorCluster>() is not ActorClusterClient { Calls.FollowsScope: true } cluster)
+        if (HostCluster.In(services)?.Client is not { Calls.FollowsScope: true } cluster)
         {
             throw new InvalidOperationException(
-                "serving spaces needs the cluster of AddActorCluster() or AddActorClusterClient(), and no mock, wrapper or InSpace()");
+                "serving spaces needs the cluster of AddActorCluster() or AddActorClusterClient(), and no mock or InSpace()");
         }
 
         _cluster = cluster;

@@ -1,62 +1,85 @@
+using System.Collections.Concurrent;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Publishing;
 
+/// <summary>How far the guards of aggregates reach.</summary>
+internal enum GuardLevel
+{
+    Off,
+
+    /// <summary>As in release 0.10: they refuse only undelayed events for registered aggregates, and warn of the rest.</summary>
+    Registered,
+
+    Everywhere,
+}
+
 /// <summary>
-/// Refuses the ways to change an aggregate that no decision and no <c>Apply</c> checks. A host with the defaults of release 0.10 turns it
-/// on before its client is used. Delayed events pass, because the state that they will meet is not known yet.
+/// Refuses the ways to change an aggregate that no decision and no <c>Apply</c> checks. A host turns it on before its client is used.
 /// </summary>
 internal sealed class AppendGuard
 {
     private const string WayOut = "To do it anyway, publish an EventBatch that has IsUnchecked = true";
 
-    private static readonly AsyncLocal<bool> s_isEarlierWork = new();
+    private static readonly AsyncLocal<GuardLevel?> s_levelOfWork = new();
     private static readonly AsyncLocal<Func<bool>?> s_isInFunction = new();
 
-    /// <summary>The registered aggregates by their topics; null while the guard is off.</summary>
-    private Dictionary<string, Type>? _aggregates;
+    private readonly ConcurrentDictionary<string, (Type Class, bool IsRegistered)> _aggregatesByTopic = [];
+    private GuardLevel _levelOfHost;
 
-    public bool IsOn => _aggregates is not null;
+    /// <summary>Whether the calling flow belongs to a workflow that began before the defaults of 0.11.</summary>
+    public static bool IsInEarlierWork => s_levelOfWork.Value < GuardLevel.Everywhere;
 
-    private bool Applies => IsOn && !s_isEarlierWork.Value;
+    public bool IsOn => _levelOfHost != GuardLevel.Off;
+
+    public GuardLevel Level => s_levelOfWork.Value is { } ofWork && ofWork < _levelOfHost ? ofWork : _levelOfHost;
+
+    private bool Applies => Level != GuardLevel.Off;
 
     public static AppendGuard Of(ClusterCalls calls) => calls.State.Get<AppendGuard>();
 
-    /// <summary>Exempts the calling flow. It belongs to a workflow that began with earlier defaults.</summary>
-    public static void BeginEarlierWork() => s_isEarlierWork.Value = true;
+    /// <summary>Limits the guards in the calling flow. It belongs to a workflow, which keeps the defaults that it began with.</summary>
+    public static void BeginEarlierWork(GuardLevel level = GuardLevel.Off) => s_levelOfWork.Value = level;
 
     /// <summary>Marks the calling flow as that of a commit's function. A task that outlives the function is free again.</summary>
     public static void BeginFunction(Func<bool> isRunning) => s_isInFunction.Value = isRunning;
 
-    public void TurnOn(IEnumerable<(string Topic, Type Aggregate)> registered) =>
-        _aggregates = registered.DistinctBy(each => each.Topic).ToDictionary(each => each.Topic, each => each.Aggregate);
-
     /// <exception cref="InvalidOperationException">A batch is refused.</exception>
-    public void Check(IEnumerable<EventBatch> batches)
+    public static void Check(ClusterCalls calls, IEnumerable<EventBatch> batches)
     {
-        if (!Applies)
+        if (Of(calls) is not { Applies: true } guard)
         {
             return;
         }
 
-        foreach (var batch in batches.Where(batch => batch is { IsUnchecked: false, Delay: null, DeliverAt: null }))
+        foreach (var batch in batches.Where(batch => !batch.IsUnchecked))
         {
-            foreach (var each in batch.Events)
+            var isDelayed = batch is not { Delay: null, DeliverAt: null };
+            var misplaced = batch.Events.Select(each => DescribeMisplaced(each.EventClass, batch.Topic)).OfType<string>().FirstOrDefault();
+            var (aggregate, isRegistered) = batch.IsChecked ? default : guard._aggregatesByTopic.GetValueOrDefault(batch.Topic);
+            var mistake = misplaced ?? (aggregate is null ? "" : DescribeUndecided(batch.Topic, aggregate.Name, isDelayed));
+            if (!isDelayed && (misplaced is not null || isRegistered))
             {
-                RequireOwnTopic(each.EventClass, batch.Topic);
+                throw new InvalidOperationException(mistake);
             }
 
-            if (!batch.IsChecked && _aggregates!.GetValueOrDefault(batch.Topic) is { Name: var name })
-            {
-                throw new InvalidOperationException(
-                    $"topic '{batch.Topic}' holds the events of {name}, and a plain publish would ignore its state. Decide on the state "
-                    + $"instead: IAggregateStore<{name}>.UpdateAsync(id, decide) in a request, Commit.UpdateAsync<{name}>(id, decide) in a "
-                    + $"handler, or context.UpdateAsync<{name}>(id, decide) in a workflow. {WayOut}");
-            }
+            AggregateGuard.Report(calls, mistake);
         }
     }
+
+    public void TurnOn(GuardLevel level, IEnumerable<(string Topic, Type Aggregate)> registered)
+    {
+        _levelOfHost = level;
+        foreach (var (topic, aggregate) in registered)
+        {
+            _aggregatesByTopic.TryAdd(topic, (aggregate, IsRegistered: true));
+        }
+    }
+
+    /// <summary>The application uses a class as the aggregate of a topic.</summary>
+    public void NoteUse(string topic, Type aggregate) => _aggregatesByTopic.GetOrAdd(topic, (aggregate, IsRegistered: false));
 
     /// <summary>Call it for a commit that has events from two loads of one stream.</summary>
     /// <exception cref="InvalidOperationException">The guard applies.</exception>
@@ -89,13 +112,16 @@ internal sealed class AppendGuard
         }
     }
 
-    private static void RequireOwnTopic(Type? eventClass, string topic)
-    {
-        if (eventClass is not null && DeclaredTopic.Of(eventClass) is { } declared && declared.Name != topic)
-        {
-            throw new InvalidOperationException(
-                $"{eventClass.Name} is an event of topic '{declared.Name}', and its readers would not find it in '{topic}'. "
-                + $"Leave the topic out of the call. {WayOut}");
-        }
-    }
+    private static string? DescribeMisplaced(Type? eventClass, string topic) =>
+        eventClass is not null && DeclaredTopic.Of(eventClass) is { } declared && declared.Name != topic
+            ? $"{eventClass.Name} is an event of topic '{declared.Name}', and its readers would not find it in '{topic}'. "
+                + $"Leave the topic out of the call. {WayOut}"
+            : null;
+
+    private static string DescribeUndecided(string topic, string name, bool isDelayed) => isDelayed
+        ? $"topic '{topic}' holds the events of {name}, and a delayed event would ignore the state that it meets. Delay a reminder on "
+            + $"another topic instead, and let its handler decide with Commit.UpdateAsync<{name}>(id, decide). {WayOut}"
+        : $"topic '{topic}' holds the events of {name}, and a plain publish would ignore its state. Decide on the state "
+            + $"instead: IAggregateStore<{name}>.UpdateAsync(id, decide) in a request, Commit.UpdateAsync<{name}>(id, decide) in a "
+            + $"handler, or context.UpdateAsync<{name}>(id, decide) in a workflow. {WayOut}";
 }

@@ -14,6 +14,7 @@ internal sealed class AggregateIdentity
     private readonly PropertyInfo? _version;
     private readonly FieldInfo? _idField;
     private readonly IdType? _idType;
+    private readonly Type? _typedId;
     private readonly MethodInfo? _copyRecord;
 
     /// <summary>Release 0.8 left a typed ID to the application, for which null may mean that a later event assigns it.</summary>
@@ -29,6 +30,9 @@ internal sealed class AggregateIdentity
         _version = settable.Find(each => each.Name == "Version" && (each.PropertyType == typeof(int) || each.PropertyType == typeof(long)));
         _idField = TypeFields.All(aggregate).FirstOrDefault(field => TypeFields.NameOf(field) is "Id" or "_id");
         _idType = (_id?.PropertyType ?? _idField?.FieldType) is { } type ? IdType.Of(type) : null;
+        var declared = _id?.PropertyType ?? _idField?.FieldType;
+        var plain = declared is null ? null : Nullable.GetUnderlyingType(declared) ?? declared;
+        _typedId = plain is not null && _idType!.CanParse && !TypeFields.IsOfFramework(plain) ? plain : null;
         _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? CloneOf(aggregate) : null;
         _isLeftAlone = _id is not null && !_idType!.HasConverter && TypeFields.DefaultOf(_id.PropertyType) is null;
         _isOptional = _isLeftAlone && new NullabilityInfoContext().Create(_id!).ReadState == NullabilityState.Nullable;
@@ -36,6 +40,9 @@ internal sealed class AggregateIdentity
 
     /// <summary>Whether <see cref="Unshared"/> protects an immutable object from <see cref="Set"/>.</summary>
     public bool CanUnshare => _copyRecord is not null || (_id is null && _version is null);
+
+    /// <summary>Whether <c>Id</c> is a typed ID, and this is one of another type.</summary>
+    public bool IsForeign(object id) => _typedId?.IsInstanceOfType(id) == false && !TypeFields.IsOfFramework(id.GetType());
 
     /// <summary>An object that <see cref="Set"/> may change. Streams can share an immutable record, such as a static Empty.</summary>
     public T Unshared<T>(T state) => _copyRecord is null ? state : (T)_copyRecord.Invoke(state, null)!;

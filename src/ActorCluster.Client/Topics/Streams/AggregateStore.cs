@@ -54,6 +54,9 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         string key, IEnumerable<string>? workflowIds = null, CancellationToken cancellationToken = default) =>
         streams.ForgetAsync(topic, key, workflowIds, cancellationToken);
 
+    /// <inheritdoc cref="AggregateGuard.CheckId"/>
+    public void CheckId(object id) => AggregateGuard.CheckId<T>(calls, id);
+
     private static Func<T?, Task<IEnumerable<object>>> AsAsync(Func<T?, IEnumerable<object>> decide)
     {
         ArgumentNullException.ThrowIfNull(decide);

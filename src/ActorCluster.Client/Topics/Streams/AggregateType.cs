@@ -15,6 +15,7 @@ internal sealed class AggregateType<T>
     private readonly AggregateAttribute _options = typeof(T).GetCustomAttribute<AggregateAttribute>() ?? new();
     private readonly AggregateFactory<T> _factory = new();
     private readonly ConcurrentDictionary<Type, Route> _routes = new();
+    private readonly ConcurrentDictionary<Type, string> _mistakesOfSubclasses = new();
     private readonly List<string> _mistakes = [];
     private readonly List<ApplyMethod<T>> _methods;
     private readonly AggregateIdentity? _identity;
@@ -101,6 +102,15 @@ internal sealed class AggregateType<T>
     public IEnumerable<string> DescribePassedOver() => PassedOver.Select(type =>
         $"{typeof(T).Name} takes no {type.Name}: give {typeof(T).Name} itself a method Apply({type.Name}), because one with another name "
         + $"or on a subclass is never called. Or declare [Aggregate(Ignores = [typeof({type.Name})])]");
+
+    /// <summary>A line for each <c>Apply</c> that a state's subclass adds to the aggregate's own; empty if it has none.</summary>
+    public string DescribeApplyOn(Type subclass) => _mistakesOfSubclasses.GetOrAdd(subclass, static type => string.Join(
+        Environment.NewLine,
+        ApplyMethod<T>.AddedBy(type).Select(method =>
+            $"{method} can never be called, because only the methods of {typeof(T).Name} get events: let it override one, or rename it")));
+
+    /// <summary>Whether the aggregate's <c>Id</c> is a typed ID, and this is one of another type.</summary>
+    public bool IsForeignId(object id) => _identity?.IsForeign(id) == true;
 
     /// <param name="state">Null before the first event.</param>
     /// <param name="stored">The next event.</param>

@@ -47,6 +47,15 @@ internal sealed class AggregateWarnings
         }
     }
 
+    /// <summary>A mistake that the host's defaults let pass.</summary>
+    public void RefusedLater(string mistake)
+    {
+        if (IsNew(typeof(AggregateGuard), mistake))
+        {
+            Warn($"ReleaseDefaults.V0_11 would refuse this: {mistake}");
+        }
+    }
+
     public void BadId(Type aggregate, string problem)
     {
         if (IsNew(aggregate, "id"))

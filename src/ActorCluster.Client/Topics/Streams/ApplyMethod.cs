@@ -73,6 +73,15 @@ internal sealed class ApplyMethod<T>
         .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType)
         .Any(type => (type.IsGenericParameter ? type.GetGenericParameterConstraints() : [type]).All(eventClass.IsAssignableTo));
 
+    /// <summary>The names of a subclass's methods that look like an <c>Apply</c>, and implement no method of the aggregate.</summary>
+    public static IEnumerable<string> AddedBy(Type subclass) =>
+        from type in subclass.WithBaseClasses().Where(type => !type.IsAssignableFrom(typeof(T)))
+        from method in type.GetMethods(TypeFields.Declared)
+        where method.Name == "Apply" && !method.GetBaseDefinition().DeclaringType!.IsAssignableFrom(typeof(T))
+        let events = method.GetParameters().Where(parameter => !IsMetadata(parameter)).ToList()
+        where events.Count == 1 && !Candidates().Any(own => IsImplementedBy(own, method))
+        select $"{type.Name}.Apply({events[0].ParameterType.Name})";
+
     public T Apply(T state, object data, StreamEvent stored)
     {
         if (_role == ApplyRole.Unknown)
@@ -96,6 +105,10 @@ internal sealed class ApplyMethod<T>
             _apply(scratch, standIn!, new StreamEvent(new Wire.Topics.Event(), version: 1));
         });
     }
+
+    /// <summary>An override with a narrower result, like an interface's implementation, has no base definition.</summary>
+    private static bool IsImplementedBy(MethodInfo own, MethodInfo other) => own.IsVirtual && other.IsVirtual
+        && own.GetParameters().Select(each => each.ParameterType).SequenceEqual(other.GetParameters().Select(each => each.ParameterType));
 
     private bool Overrides(MethodInfo other) => _method.DeclaringType != other.DeclaringType && _method.IsStatic == other.IsStatic;
 

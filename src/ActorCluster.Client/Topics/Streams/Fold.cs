@@ -91,6 +91,11 @@ internal sealed class Fold<T>
             _calls.State.Get<AggregateWarnings>().Skipped(typeof(T), stored.Type);
         }
 
+        if (State is not null && State.GetType() != typeof(T))
+        {
+            AggregateGuard.CheckState(_calls, State);
+        }
+
         if (isFirst && State is not null && type.IdProblemOf(State, stored.Key) is { } problem)
         {
             _calls.State.Get<AggregateWarnings>().BadId(typeof(T), problem);

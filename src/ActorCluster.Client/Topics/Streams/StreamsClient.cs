@@ -43,6 +43,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         where T : class
     {
         topic ??= AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        AggregateGuard.CheckUse<T>(calls, topic);
         calls.State.Get<AggregateWarnings>().Announce<T>();
         return new AggregateStore<T>(calls, this, topic);
     }
@@ -51,6 +52,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
         where T : class, new()
     {
+        AggregateGuard.CheckUse<T>(calls, topic);
         var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { Level = level };
         return OrNew(await loader.LoadCurrentAsync(cancellationToken).ConfigureAwait(false));
     }

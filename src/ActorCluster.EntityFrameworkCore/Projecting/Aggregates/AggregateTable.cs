@@ -17,8 +17,8 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, Func<T, bool>? deletesRowWhen) : ProjectionTable(site)
     where T : class
 {
-    public ClusterCalls Calls { get; } = (site.Cluster as ActorClusterClient)?.Calls
-        ?? throw new InvalidOperationException("an aggregate's table needs the host's own cluster, and no mock or wrapper");
+    public ClusterCalls Calls { get; } = site.Cluster.Client?.Calls
+        ?? throw new InvalidOperationException("an aggregate's table needs the host's own cluster, and no mock");
 
     public TableMarkers Markers => field ??= new(Name);
 
@@ -37,7 +37,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     private long Tag => build.TagOf<T>(Calls.Values);
 
     public override IAsyncEnumerable<Event> SubscribeAsync(long from, CancellationToken cancellation) =>
-        ((ActorClusterClient)Cluster).Topics.FollowAsync(Topic, from, cancellation, takesVersions: true);
+        Client!.Topics.FollowAsync(Topic, from, cancellation, takesVersions: true);
 
     /// <summary>A waiting event needs no memory for its data if its stream is loaded anew.</summary>
     public override Event Reduce(Event received) => TableLoads<T>.MayFold(received) ? received : new(new Client.Wire.Topics.Event

@@ -63,6 +63,9 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         catch (Exception thrown)
         {
             Thrown ??= thrown;
+
+            // A workflow with earlier defaults would take a mistake for a refusal.
+            Failure ??= Refusals.AreRequired ? null : thrown as MistakeException;
             throw;
         }
         finally
@@ -148,7 +151,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         {
             return await loading.ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not MistakeException)
         {
             Failure ??= failure;
             throw;

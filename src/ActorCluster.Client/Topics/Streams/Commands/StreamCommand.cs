@@ -140,7 +140,7 @@ internal sealed class StreamCommand<T>(
     private P.PublishRequest RequestOf(long version, object[] decided)
     {
         var batch = StreamEvents.BatchOf(topic, key, version, decided) with { IsChecked = true };
-        AppendGuard.Of(calls).Check([batch]);
+        AppendGuard.Check(calls, [batch]);
         NewEvent[] events = [.. batch.Events.Select(each => each.With(calls.Values))];
         if (EventHeaders.Of(calls).Collect() is { } headers)
         {

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams.Decisions;
@@ -19,12 +20,14 @@ internal sealed class Refusals
     /// <summary>Whether any other exception of a decision is a bug, and each one that escapes its call dooms the commit.</summary>
     public bool AreRequired { get; set; }
 
-    public static Refusals Of(ClusterCalls calls) => calls.State.Get<Refusals>();
+    /// <summary>Those of the host, with the defaults of the calling flow.</summary>
+    public static Refusals Of(ClusterCalls calls) =>
+        AppendGuard.IsInEarlierWork ? new() { Declared = calls.State.Get<Refusals>().Declared } : calls.State.Get<Refusals>();
 
     /// <summary>The declaration of the exception's nearest class; null if it is no refusal. One with a status goes first.</summary>
     public DeclaredRefusal? Find(Exception thrown)
     {
-        for (var type = thrown is DoomedCommitException ? null : thrown.GetType(); type is not null; type = type.BaseType)
+        for (var type = thrown is MistakeException ? null : thrown.GetType(); type is not null; type = type.BaseType)
         {
             if (Declared.Where(each => each.Class == type).MaxBy(each => each.Status) is { } found)
             {
@@ -36,8 +39,12 @@ internal sealed class Refusals
     }
 }
 
-/// <summary>Code has gone on after an exception of one of its commit's decisions. That is a bug, whatever refusals it declares.</summary>
-internal sealed class DoomedCommitException(Exception thrown) : InvalidOperationException(
-    $"a decision has thrown {thrown.GetType().Name} ({thrown.Message}), so nothing of its commit is stored. Await each UpdateAsync, and "
-    + "let its exception end the function or the handler. To go on after a refusal that AddRefusal declares, call TryUpdateAsync",
-    thrown);
+/// <summary>The client has found a bug in the application's code. It is never a refusal, whatever classes are declared.</summary>
+internal sealed class MistakeException(string message, Exception? cause = null) : InvalidOperationException(message, cause)
+{
+    /// <summary>Code has gone on after an exception of one of its commit's decisions.</summary>
+    public static MistakeException Doomed(Exception thrown) => new(
+        $"a decision has thrown {thrown.GetType().Name} ({thrown.Message}), so nothing of its commit is stored. Await each UpdateAsync, "
+        + "and let its exception end the function or the handler. To go on after a refusal that AddRefusal declares, call TryUpdateAsync",
+        thrown);
+}
