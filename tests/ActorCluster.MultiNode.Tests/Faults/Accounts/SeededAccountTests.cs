@@ -25,11 +25,17 @@ public sealed class SeededAccountTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public Task Commands_happen_once_and_whole_and_rows_equal_folds() => FaultMode.RunAsync(async faults =>
+    public async Task Commands_happen_once_and_whole_and_rows_equal_folds()
     {
-        var broken = await RunAsync(faults, PlantedBug.None);
-        Assert.True(broken is null, broken);
-    }, Tier.Pick(2, MaxSeeds));
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(2, MaxSeeds)))
+        {
+            await FaultMode.RunSeedAsync(seed, async faults =>
+            {
+                var broken = await RunAsync(faults, PlantedBug.None);
+                Assert.True(broken is null, broken);
+            });
+        }
+    }
 
     [Theory, Long]
     [InlineData(PlantedBug.TransferInTwoCommits, AccountHistory.Incomplete)]

@@ -1,0 +1,39 @@
+using ActorCluster.Hosting;
+using ActorCluster.Testing;
+using ActorCluster.Workflows;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorCluster.MultiNode.Tests.Faults.Accounts.Decisions;
+
+/// <summary>
+/// A seed picks decisions on the accounts, their conflicts, failing loads, lost responses and repeats. It does not decide how the threads
+/// interleave.
+/// </summary>
+public sealed class SeededDecisionTests(ITestOutputHelper output)
+{
+    private const int Rounds = 10;
+
+    [Theory]
+    [InlineData(ReleaseDefaults.V0_10)]
+    [InlineData(ReleaseDefaults.V0_11)]
+    public async Task One_order_of_instants_explains_every_result_and_refusal(ReleaseDefaults defaults)
+    {
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(1, 15)))
+        {
+            await FaultMode.RunSeedAsync(seed, async _ =>
+            {
+                await using var node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
+                await using var load = new DecisionLoad(node);
+
+                await load.RunAsync(defaults, seed, Rounds);
+
+                var violations = await load.JudgeAsync();
+                var ends = load.Calls.CountBy(call => $"{call.Plan.Site} {call.End}").OrderBy(count => count.Key, StringComparer.Ordinal);
+                output.WriteLine($"seed {seed}: {string.Join(", ", ends)}");
+                Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));
+                Assert.Contains(load.Calls, call => call is { End: DecisionEnd.Refused, Seen.Count: > 1 });
+            });
+        }
+    }
+}
