@@ -34,7 +34,7 @@ public static class ErrorMiddleware
             {
                 await next(context);
             }
-            catch (Exception failure) when (!context.Response.HasStarted && (RefusalOf(failure) ?? ProblemOf(CodeOf(failure))) is { } problem)
+            catch (Exception failure) when (!context.Response.HasStarted && ProblemFor(failure) is { } problem)
             {
                 var level = problem.IsOutage ? LogLevel.Warning : LogLevel.Information;
                 log.Log(
@@ -44,9 +44,9 @@ public static class ErrorMiddleware
             }
         });
 
-        Problem? RefusalOf(Exception failure) => refusals.Find(failure) is { } refusal
+        Problem? ProblemFor(Exception failure) => refusals.Find(failure) is { } refusal
             ? new(ErrorCodes.Refused, refusal.Status ?? DeclaredRefusal.UsualStatus, failure.Message)
-            : null;
+            : ProblemOf(CodeOf(failure));
 
         string? CodeOf(Exception failure) => failure is ActorClusterException own ? own.Code : foreign?.CodeOf(failure);
     }

@@ -3,8 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActorCluster.Client;
 
 /// <summary>
-/// A host's cluster, for its hosted work. The application may have wrapped <see cref="IActorCluster"/> in a decorator, so public calls go to
-/// <paramref name="Api"/>, and all else to <paramref name="Client"/>.
+/// A host's cluster, for its hosted work. The application may have wrapped <see cref="IActorCluster"/> in a decorator, so public calls go
+/// to <paramref name="Api"/>, and all else to <paramref name="Client"/>.
 /// </summary>
 /// <param name="Api">The service that the application gets.</param>
 /// <param name="Client">The client behind it. Null for a mock, and for a wrapper around a client that the host has not made.</param>

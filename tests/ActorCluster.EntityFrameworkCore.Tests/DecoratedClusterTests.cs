@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
@@ -97,27 +97,5 @@ public sealed class DecoratedClusterTests : IDisposable
     private sealed class MeterDb(DbContextOptions<MeterDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<Meter>();
-    }
-
-    private class Decorator : DispatchProxy
-    {
-        private object? _inner;
-        private ConcurrentQueue<string> _calls = [];
-
-        public static T Around<T>(T inner, ConcurrentQueue<string> calls)
-        {
-            var proxy = Create<T, Decorator>();
-            var decorator = (proxy as Decorator)!;
-            decorator._inner = inner;
-            decorator._calls = calls;
-            return proxy;
-        }
-
-        protected override object? Invoke(MethodInfo? method, object?[]? args)
-        {
-            _calls.Enqueue(method!.Name);
-            var result = method.Invoke(_inner, BindingFlags.DoNotWrapExceptions, binder: null, args, culture: null);
-            return result is ITopicsClient topics ? Around(topics, _calls) : result;
-        }
     }
 }

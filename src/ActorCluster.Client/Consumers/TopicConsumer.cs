@@ -221,7 +221,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
         _topics.GetGroupAsync(definition.Topic, definition.Group, cancellation);
 
     private async Task<bool> GroupExistsAsync() =>
-        (await _topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false)).Any(each => each.Group == definition.Group);
+        (await _topics.ListGroupsAsync(definition.Topic, _stopping.Token).ConfigureAwait(false))
+            .Any(each => each.Group == definition.Group);
 
     private async Task ReceiveAsync()
     {

@@ -20,10 +20,10 @@ internal static class CommitChecks
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
     public static async Task RunAsync(RunningTurn turn, P.OrchestratorResponse response, ClusterCalls calls, CancellationToken cancellation)
     {
-        var isGuarded = turn.Defaults.RefusesUncheckedAppends;
+        AppendGuard.BeginWork(turn.Defaults.Guards);
         foreach (var (action, input) in turn.Steps.In<CommitInput>(response))
         {
-            if (await ProblemOfAsync(input.Commit, isGuarded, HeadersOf(action), calls, cancellation).ConfigureAwait(false) is { } problem)
+            if (await ProblemOfAsync(input.Commit, HeadersOf(action), calls, cancellation).ConfigureAwait(false) is { } problem)
             {
                 action.Input = InputThatFails(problem);
             }
@@ -41,14 +41,11 @@ internal static class CommitChecks
     /// <returns>Null if the commit may be sent.</returns>
     /// <exception cref="RpcException">A stream cannot be read now.</exception>
     public static async Task<string?> ProblemOfAsync(
-        AtomicCommit commit, bool isGuarded, AddedHeaders? headers, ClusterCalls calls, CancellationToken cancellation)
+        AtomicCommit commit, AddedHeaders? headers, ClusterCalls calls, CancellationToken cancellation)
     {
         try
         {
-            if (isGuarded)
-            {
-                commit.RequireChecked(calls);
-            }
+            commit.RequireChecked(calls);
         }
         catch (InvalidOperationException refused)
         {

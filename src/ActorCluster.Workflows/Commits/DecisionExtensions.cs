@@ -49,7 +49,7 @@ public static class DecisionExtensions
         // Replays compare the name. A topic outlasts a renamed class.
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
         return StreamSteps.Of(context).RunInOrderAsync(topic, key, () =>
-            context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false))));
+            context.CommitAsync($"update {topic}", async commit => select(await commit.UpdateAsync(id, decide).ConfigureAwait(false))));
     }
 
     /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
@@ -98,6 +99,8 @@ internal sealed class TurnDecisions(
 
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
+        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
+        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
         var headers = CommitChecks.HeadersOf(step);
         var loads = NewLoads(new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals })!;
         var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
@@ -109,7 +112,7 @@ internal sealed class TurnDecisions(
         RequireLoads(loads.Failure, attempt.Cause);
         if (attempt.Cause is not { } thrown)
         {
-            var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
+            var problem = await CommitChecks.ProblemOfAsync(commit, headers, _calls, Cancellation).ConfigureAwait(false);
             return new(problem is null ? Write(commit, result) : CommitChecks.InputThatFails(problem));
         }
 

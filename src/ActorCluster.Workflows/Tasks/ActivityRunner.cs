@@ -30,11 +30,7 @@ internal sealed class ActivityRunner(
         var request = attempt.Request;
         HeldItem.Current = attempt;
         EventHeaders.Cause = HeaderTags.Read(request.Tags);
-        if (!attempt.HasNewDefaults)
-        {
-            AppendGuard.BeginEarlierWork();
-        }
-
+        AppendGuard.BeginWork(attempt.Defaults.Guards);
         using var trace = ContinueTrace(request.ParentTraceContext, context.Name);
         try
         {

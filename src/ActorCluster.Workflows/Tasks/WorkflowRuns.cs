@@ -66,7 +66,7 @@ internal sealed class WorkflowRuns(
         }
     }
 
-    private string SpaceOfHost() => (host.GetService<IActorCluster>() as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
+    private string SpaceOfHost() => HostCluster.In(host)?.Client?.Calls.OwnSpace ?? SpaceScope.Default;
 
     private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
     {

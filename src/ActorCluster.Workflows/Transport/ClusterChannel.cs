@@ -53,7 +53,7 @@ internal sealed class ClusterChannel : IDisposable
         _channel?.Dispose();
     }
 
-    private static ActorClusterClient ClusterOf(IServiceProvider services) => services.GetService<IActorCluster>() as ActorClusterClient
+    private static ActorClusterClient ClusterOf(IServiceProvider services) => HostCluster.In(services)?.Client
         ?? throw new InvalidOperationException("workflows need a cluster: call AddActorCluster() or AddActorClusterClient()");
 
     private static DataConverter ConverterOf(IServiceProvider services, DataConverter fallback) =>

@@ -62,7 +62,20 @@ internal sealed class CancelLoad
             var id = $"{seed}-{number}";
             await RequestAsync(random, orders => orders.PlaceAsync(id, new("tea", Total)));
             await Task.Delay(random.Next(LongestDelayMs));
-            _toldStatus[id] = (await RequestAsync(random, orders => orders.CancelAsync(id)))?.Status;
+            _toldStatus[id] = await CancelAsync(random, id);
+        }
+    }
+
+    /// <returns>The order's status, which is the last word of a refusal.</returns>
+    private async Task<string?> CancelAsync(Random random, string id)
+    {
+        try
+        {
+            return (await RequestAsync(random, orders => orders.CancelAsync(id)))?.Status;
+        }
+        catch (OrderRefusedException refusal)
+        {
+            return refusal.Message.Split(' ')[^1];
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
@@ -196,7 +195,8 @@ public sealed class AddConsumerTests
     {
         await using var node = await StartAsync(_ => { });
         await node.Cluster.Topics.PublishAsync("t", [NewEvent.Of("", "k", 1), NewEvent.Of("", "k", 2)]);
-        using var worker = await StartWorkerAsync(all => ScriptedHandler.Add(all.AddSingleton(Decorator.Of(node.Cluster)), SeeAsync));
+        using var worker =
+            await StartWorkerAsync(all => ScriptedHandler.Add(all.AddSingleton(Decorator.Around(node.Cluster, [])), SeeAsync));
 
         await Eventually.HoldsAsync("both are done", async () => await node.Cluster.Topics.ListGroupsAsync("t") is [{ Position: 2 }]);
         Assert.Equal(["1", "2"], _seen);
@@ -226,21 +226,6 @@ public sealed class AddConsumerTests
 
     private Task<IHost> StartWorkerAsync(Action<IServiceCollection> configure) =>
         new HostBuilder().ConfigureServices(services => configure(services.AddSingleton<ILoggerProvider>(_log))).StartAsync();
-
-    private class Decorator : DispatchProxy
-    {
-        private object? _inner;
-
-        public static T Of<T>(T inner)
-        {
-            var proxy = Create<T, Decorator>();
-            (proxy as Decorator)!._inner = inner;
-            return proxy;
-        }
-
-        protected override object? Invoke(MethodInfo? method, object?[]? args) =>
-            method!.Invoke(_inner, args) is var result && result is ITopicsClient topics ? Of(topics) : result;
-    }
 
     private sealed record Placed(int Total);
 

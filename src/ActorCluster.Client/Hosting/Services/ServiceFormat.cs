@@ -67,7 +67,7 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
 
     private async Task AskAsync(CancellationToken cancellation)
     {
-        if (_isAgreed || services.GetService<IActorCluster>() is not ActorClusterClient cluster)
+        if (_isAgreed || HostCluster.In(services)?.Client is not { } cluster)
         {
             return;
         }

@@ -41,7 +41,7 @@ internal sealed class AppendGuard
     public static AppendGuard Of(ClusterCalls calls) => calls.State.Get<AppendGuard>();
 
     /// <summary>Limits the guards in the calling flow. It belongs to a workflow, which keeps the defaults that it began with.</summary>
-    public static void BeginEarlierWork(GuardLevel level = GuardLevel.Off) => s_levelOfWork.Value = level;
+    public static void BeginWork(GuardLevel level) => s_levelOfWork.Value = level;
 
     /// <summary>Marks the calling flow as that of a commit's function. A task that outlives the function is free again.</summary>
     public static void BeginFunction(Func<bool> isRunning) => s_isInFunction.Value = isRunning;

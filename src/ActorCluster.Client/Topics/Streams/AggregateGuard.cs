@@ -11,7 +11,7 @@ namespace ActorCluster.Client.Topics.Streams;
 /// </summary>
 internal sealed class AggregateGuard
 {
-    /// <summary>By the <see cref="AggregateType{T}"/>, which a hot reload replaces. Empty if the class takes or ignores each event.</summary>
+    /// <summary>By the <see cref="AggregateType{T}"/>, which a hot reload replaces. Empty for a class without such a mistake.</summary>
     private readonly ConcurrentDictionary<object, string> _passedOver = [];
 
     /// <summary>Call it before an aggregate is loaded. From then on, the <see cref="AppendGuard"/> knows its topic.</summary>
@@ -19,14 +19,14 @@ internal sealed class AggregateGuard
     public static void CheckUse<T>(ClusterCalls calls, string topic)
         where T : class
     {
-        if (AppendGuard.Of(calls) is not { IsOn: true } appends)
+        if (AppendGuard.Of(calls) is not { IsOn: true } appends || AggregateType<T>.Unchecked is not { Mistakes.Count: 0 } aggregate)
         {
             return;
         }
 
         appends.NoteUse(topic, typeof(T));
         var passedOver = calls.State.Get<AggregateGuard>()._passedOver.GetOrAdd(
-            AggregateType<T>.Instance, static type => string.Join(Environment.NewLine, ((AggregateType<T>)type).DescribePassedOver()));
+            aggregate, static type => string.Join(Environment.NewLine, ((AggregateType<T>)type).DescribePassedOver()));
         Report(calls, passedOver);
     }
 

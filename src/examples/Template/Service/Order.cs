@@ -8,6 +8,9 @@ public record OrderPaid : IOrderEvent;
 public record OrderDeclined : IOrderEvent;
 public record OrderCanceled : IOrderEvent;
 
+/// <summary>A refusal: the order's state forbids the request. Any exception that is not declared as one counts as a bug.</summary>
+public class OrderRefusedException(string message) : Exception(message);
+
 /// <summary>The state of one order's events, and its row in the table. The ID is set to the stream's key.</summary>
 public record Order(string Id, string Item, uint Total, string Status)
 {

@@ -12,11 +12,16 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
         return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
     }
 
-    /// <summary>Cancels an order and its payment in one commit, unless the payment came first. Null if there is no such order.</summary>
+    /// <summary>Cancels an order and its payment in one commit, and refuses if the payment came first. Null for no such order.</summary>
     public Task<Order?> CancelAsync(string id) => cluster.CommitAsync(async commit =>
     {
         var order = await commit.UpdateAsync<Order>(id, Order.Cancel);
-        if (order?.Status == "canceled")
+        if (order?.Status is "paid" or "declined")
+        {
+            throw new OrderRefusedException($"order {id} is {order.Status}");
+        }
+
+        if (order is not null)
         {
             commit.CancelWorkflow(Payment.IdFor(id), "the order was canceled");
         }

@@ -15,7 +15,7 @@ var sqlite = builder.Configuration.GetConnectionString("Orders") ?? "Data Source
 builder.Services.AddOrders(postgres ?? sqlite, isPostgres: postgres is not null);
 
 var app = builder.Build();
-app.UseActorClusterErrors();   // the cluster's outage becomes 503 with problem details
+app.UseActorClusterErrors();   // a refusal becomes 409, and the cluster's outage 503, with problem details
 app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
 {
     if (!IsId(id))
@@ -30,12 +30,8 @@ app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService or
 
     return await orders.PlaceAsync(id, order) ? Results.Text("accepted") : Results.Conflict($"order {id} exists already");
 });
-app.MapDelete("/orders/{id}", async (string id, OrderService orders) => await orders.CancelAsync(id) switch
-{
-    null => Results.NotFound(),
-    { Status: "canceled" } => Results.Text("canceled"),
-    var order => Results.Conflict($"order {id} is {order.Status}"),
-});
+app.MapDelete("/orders/{id}", async (string id, OrderService orders) =>
+    await orders.CancelAsync(id) is null ? Results.NotFound() : Results.Text("canceled"));
 app.MapGet("/orders/{id}/changes", (string id, OrderService orders, CancellationToken stop) =>
     TypedResults.ServerSentEvents(orders.WatchAsync(id, stop)));
 app.MapGet("/orders", async (OrderService orders, CancellationToken stop, uint minTotal = 0, string after = "") =>

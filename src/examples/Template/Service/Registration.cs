@@ -13,7 +13,7 @@ public static class Registration
     {
         services.AddActorClusterService("orders", ReleaseDefaults.V0_11,   // owns the names below, and reports how it does
             service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30));
-        services.AddAggregate<Order>();
+        services.AddAggregate<Order>().AddRefusal<OrderRefusedException>(status: 409);
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
         services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
             .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);

@@ -59,7 +59,7 @@ public sealed class OrderTests : IDisposable
         bank.MayRespond.SetResult();
         await host.Clock.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal("paid", (await orders.CancelAsync("3"))?.Status);
+        await Assert.ThrowsAsync<OrderRefusedException>(() => orders.CancelAsync("3"));
         Assert.Equal(["canceled", "canceled", "paid"], (await orders.ListAsync()).Select(order => order.Status));
         Assert.Equal(["3"], bank.Charges.Keys);
     }, seeds: 5);

@@ -14,7 +14,8 @@ public sealed class SideDoorTests
     private static readonly Dictionary<string, (string Mistake, Func<IActorCluster, Task> Run)> Doors = new()
     {
         ["misspelled in a store"] = ("Misspelled takes no Issued", cluster => cluster.Streams.Of<Misspelled>().LoadAsync("1")),
-        ["misspelled in a commit"] = ("Misspelled takes no Issued", cluster => cluster.CommitAsync(each => each.LoadAsync<Misspelled>("1"))),
+        ["misspelled in a commit"] =
+            ("Misspelled takes no Issued", cluster => cluster.CommitAsync(each => each.LoadAsync<Misspelled>("1"))),
         ["subclass"] = ("Box.Apply(Issued) can never", cluster => cluster.Streams.Of<Row>().UpdateAsync("2", _ => [new Opened()])),
         ["plain publish"] = ("a plain publish", cluster => cluster.Topics.PublishAsync("1", new Issued())),
         ["delayed publish"] = ("a delayed event", cluster => cluster.Topics.PublishLaterAsync("1", new Issued(), TimeSpan.FromDays(1))),

@@ -143,7 +143,17 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
         // Program.cs
         app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
             await orders.PlaceAsync(id, order) ? Results.Ok() : Results.Conflict());
-        app.MapDelete("/orders/{id}", async (string id, OrderService orders) => (await orders.CancelAsync(id))?.Status);
+        app.MapDelete("/orders/{id}", async (string id, OrderService orders) =>
+        {
+            try
+            {
+                return (await orders.CancelAsync(id))?.Status;
+            }
+            catch (OrderRefusedException refusal)
+            {
+                return refusal.Message.Split(' ')[^1];
+            }
+        });
         app.MapGet("/orders", (string after, OrderService orders) => orders.ListAsync(after: after));
         app.MapGet("/orders/{id}/changes", (string id, OrderService orders) => TypedResults.ServerSentEvents(orders.WatchAsync(id)));
         _web = app;

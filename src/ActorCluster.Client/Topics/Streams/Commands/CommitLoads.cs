@@ -63,9 +63,6 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         catch (Exception thrown)
         {
             Thrown ??= thrown;
-
-            // A workflow with earlier defaults would take a mistake for a refusal.
-            Failure ??= Refusals.AreRequired ? null : thrown as MistakeException;
             throw;
         }
         finally

@@ -24,7 +24,9 @@ public sealed class DecisionHistoryTests
             ["bob"] = new(eventsOfBob, Balance: 0),
         };
 
-        Assert.Equal(violation, Judge(Postings, new DecisionCall(Check, isRefused ? DecisionEnd.Refused : DecisionEnd.Done, seen, began, 9)));
+        var call = new DecisionCall(Check, isRefused ? DecisionEnd.Refused : DecisionEnd.Done, seen, began, Ended: 9);
+
+        Assert.Equal(violation, Judge(Postings, call));
     }
 
     [Fact]

@@ -37,7 +37,8 @@ internal sealed class DecisionLoad : IAsyncDisposable
     public async Task RunAsync(ReleaseDefaults defaults, int seed, int rounds)
     {
         var random = new Random(seed);
-        await RequestAsync(_node.Cluster, new("opening", DecisionSite.Request, [.. DecisionPlan.Accounts.Select(each => new PlanStep(each, 50))]));
+        var openings = DecisionPlan.Accounts.Select(account => new PlanStep(account, 50));
+        await RequestAsync(_node.Cluster, new("opening", DecisionSite.Request, [.. openings]));
         await StartInstanceAsync(defaults, random.Next());
         await StartInstanceAsync(defaults, random.Next());
         for (var round = 0; round < rounds; round++)
@@ -147,7 +148,8 @@ internal sealed class DecisionLoad : IAsyncDisposable
         var dead = await _node.Cluster.Topics.GetAsync(deadLetters) is null
             ? null
             : await _node.Cluster.Topics.ReadAsync(deadLetters).FirstOrDefaultAsync(letter => letter.Key == plan.Id);
-        return dead?.Headers["dead-letter-reason"] ?? (await _node.Cluster.Keys.GetAsync(PlannedDecisions.KeyOfResult(plan)))?.Value.ToString();
+        return dead?.Headers["dead-letter-reason"]
+            ?? (await _node.Cluster.Keys.GetAsync(PlannedDecisions.KeyOfResult(plan)))?.Value.ToString();
     }
 
     private void Record(DecisionPlan plan, long began, string outcome)

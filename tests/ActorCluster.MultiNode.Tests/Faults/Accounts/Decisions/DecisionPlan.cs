@@ -67,7 +67,8 @@ internal sealed record DecisionPlan(string Id, DecisionSite Site, PlanStep[] Ste
             return null;
         }
 
-        return [.. Steps.Except(overdrawing).Where(step => step.Change != 0).Select(step => new Posting(step.Account, "", Id, step.Change))];
+        var changes = Steps.Except(overdrawing).Where(step => step.Change != 0);
+        return [.. changes.Select(step => new Posting(step.Account, "", Id, step.Change))];
     }
 
     public override string ToString() => JsonSerializer.Serialize(this);

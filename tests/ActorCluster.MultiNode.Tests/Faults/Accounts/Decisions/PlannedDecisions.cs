@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.MultiNode.Tests.Faults.Accounts.Decisions;
 
-/// <summary>An application that runs generated decisions. Each result and refusal is the JSON of the states that it was decided on.</summary>
+/// <summary>An application that runs generated decisions. Each result and refusal is the JSON of the states that it saw.</summary>
 /// <param name="overtake">Lets another caller change a decision's accounts.</param>
 internal sealed class PlannedDecisions(Func<DecisionPlan, Task> overtake)
 {
