@@ -26,7 +26,7 @@ public sealed class LostOutcomeTests : ProductHost
 
         await Eventually.HoldsAsync("the event is settled", async () =>
         {
-            await Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(6));
+            await Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(1));
             return await Cluster.Topics.GetGroupAsync("wishes", "wishes") is { Lag: 0, Position: > 0 };
         });
 
