@@ -162,11 +162,12 @@ public sealed partial class AtomicCommit
         {
             try
             {
-                return new(await DecideAsync(loads, topic, id, key, requestId, decide).ConfigureAwait(false), Refusal: null);
+                return new(await DecideAsync(loads, topic, id, key, requestId, decide).ConfigureAwait(false), IsRefused: false);
             }
             catch (Exception refusal) when (loads.Failure is null && loads.Refusals.Find(refusal) is not null)
             {
-                return new(await DecideAsync<T>(loads, topic, id, key, requestId: null, decide: null).ConfigureAwait(false), refusal);
+                var state = await DecideAsync<T>(loads, topic, id, key, requestId: null, decide: null).ConfigureAwait(false);
+                return new(state, IsRefused: true) { Refusal = refusal };
             }
         });
     }

@@ -66,6 +66,22 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     }
 
     [Fact]
+    public async Task A_step_can_return_a_refusal_as_a_value()
+    {
+        await FillAsync(("cups", 3));
+        await DeployWithRefusalAsync(ReleaseDefaults.V0_11, async context =>
+        {
+            var taken = await context.CommitAsync(
+                "take", commit => commit.TryUpdateAsync<Shelf>("cups", _ => throw new SoldOutException()));
+            return $"{taken.IsRefused} {taken.State?.Left}";
+        });
+
+        await StartAsync();
+
+        Assert.Equal("True 3", (await EndAsync()).ReadOutputAs<string>());
+    }
+
+    [Fact]
     public async Task An_instance_that_began_with_earlier_defaults_takes_any_exception_for_a_refusal()
     {
         var earlier = await DeployWithRefusalAsync(ReleaseDefaults.V0_10, RunAsync);
