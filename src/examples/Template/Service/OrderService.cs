@@ -16,17 +16,12 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
     public Task<Order?> CancelAsync(string id) => cluster.CommitAsync(async commit =>
     {
         var order = await commit.UpdateAsync<Order>(id, Order.Cancel);
-        if (order?.Status is "paid" or "declined")
-        {
-            throw new OrderRefusedException($"order {id} is {order.Status}");
-        }
-
-        if (order is not null)
+        if (order?.Status == "canceled")
         {
             commit.CancelWorkflow(Payment.IdFor(id), "the order was canceled");
         }
 
-        return order;
+        return order?.Status is "paid" or "declined" ? throw new OrderRefusedException($"order {id} is {order.Status}") : order;
     });
 
     /// <summary>The order now and after each change, until it is paid, declined or canceled.</summary>
