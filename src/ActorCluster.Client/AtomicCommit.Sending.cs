@@ -49,11 +49,11 @@ public sealed partial class AtomicCommit
     internal void RequireChecked(ClusterCalls calls)
     {
         _declared?.ForEach(value => calls.State.Get<DeclaredTypes>().Check(value, calls.Values));
-        var guard = AppendGuard.Of(calls);
-        guard.Check(_batches);
+        _checksOfIds?.Invoke(calls);
+        AppendGuard.Check(calls, _batches);
         if (_loadedTwice is var (topic, key))
         {
-            guard.RefuseSecondLoad(topic, key);
+            AppendGuard.Of(calls).RefuseSecondLoad(topic, key);
         }
     }
 

@@ -52,7 +52,7 @@ public static class DecisionExtensions
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
         var name = NameOfUpdate(topic, key);
         return StreamSteps.Of(context).RunInOrderAsync(topic, key, () =>
-            context.CommitAsync(name, async commit => select(await commit.UpdateAsync(key, decide).ConfigureAwait(false))));
+            context.CommitAsync(name, async commit => select(await commit.UpdateAsync(id, decide).ConfigureAwait(false))));
     }
 
     /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>

@@ -101,6 +101,8 @@ internal sealed class TurnDecisions(
 
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
+        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
+        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
         var headers = CommitChecks.HeadersOf(step);
         var (commit, result, attempt) = await RunAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
         if (attempt.Cause is not null)
@@ -108,7 +110,7 @@ internal sealed class TurnDecisions(
             return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
         }
 
-        var problem = await CommitChecks.ProblemOfAsync(commit, isGuarded: true, headers, _calls, Cancellation).ConfigureAwait(false);
+        var problem = await CommitChecks.ProblemOfAsync(commit, headers, _calls, Cancellation).ConfigureAwait(false);
         var input = "";
         problem ??= TryWrite(result, written => input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written)));
         return new(step.Name, () => step.Input = problem is null ? input : CommitChecks.InputThatFails(problem));

@@ -70,7 +70,7 @@ internal sealed class WorkflowRuns(
         work.Stalls.Add(turn, TurnWatch.LeftTurn);
     }
 
-    private string SpaceOfHost() => (host.GetService<IActorCluster>() as ActorClusterClient)?.Calls.OwnSpace ?? SpaceScope.Default;
+    private string SpaceOfHost() => HostCluster.In(host)?.Client?.Calls.OwnSpace ?? SpaceScope.Default;
 
     private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
     {

@@ -148,7 +148,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         {
             return await loading.ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not MistakeException)
         {
             Failure ??= failure;
             throw;
