@@ -43,7 +43,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
             olderPeer, () => LogFormat.Minimum, () => Task.CompletedTask, _ => throw new InvalidOperationException("an agreement"));
         _commits = new(WorkflowCommits.Read, _bench.Gate, _bench, capacity, formats, settings.Requests);
         _responses = new(new(service), _commits);
-        _workers = new(service, _responses);
+        _workers = new(service, _responses, formats);
         _api = new(_bench, service);
     }
 
@@ -70,6 +70,18 @@ public sealed class WorkflowServicesTests : PatientTestKit
         var read = await _bench.ReadAsync(new EventsQuery("orders", new Offset(1), 10, 1000), Consistency.Local, default);
         Assert.Equal("placed", Assert.Single(((EventsResult)read.Result!).Events).Type);
         await stream.CancelAsync(working);
+    }
+
+    [Fact]
+    public async Task A_reported_stall_takes_no_entry_while_a_member_lacks_its_format()
+    {
+        var entries = 0;
+        _bench.Applied += () => entries++;
+        var report = new WorkReport { Stalls = { new Stall { InstanceId = "o-1", ExecutionId = "e", Cause = "it has thrown" } } };
+
+        await _workers.ReportWork(new(report), _bench.Call().Unary);
+
+        Assert.Equal(0, entries);
     }
 
     [Fact]
