@@ -14,6 +14,7 @@ public sealed class LostOutcomeTests : ProductHost
     public async Task A_handler_that_loses_a_hundred_races_gets_its_event_again_and_uses_no_attempt()
     {
         using var other = NewInstance();
+        var lastRace = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Script = async wish =>
         {
             await wish.Commit.UpdateAsync("cup", Product.Add(1000));
@@ -21,12 +22,19 @@ public sealed class LostOutcomeTests : ProductHost
             {
                 await other.Streams.Of<Product>().UpdateAsync("cup", Product.Add(1));
             }
+
+            if (_runs == 100)
+            {
+                lastRace.SetResult();
+            }
         };
         await Cluster.Topics.PublishAsync("1", new Wished("cup"));
 
+        // A clock that skipped during the races would end the handler's time.
+        await lastRace.Task;
         await Eventually.HoldsAsync("the event is settled", async () =>
         {
-            await Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(1));
+            await Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(6));
             return await Cluster.Topics.GetGroupAsync("wishes", "wishes") is { Lag: 0, Position: > 0 };
         });
 
