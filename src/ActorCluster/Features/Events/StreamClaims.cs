@@ -35,7 +35,7 @@ internal sealed class StreamClaims(IPeerCalls peers, TimeProvider time)
             Note(own);
 
             // A silent member must not delay the load.
-            _ = peers.AskOthersAsync(Question, own);
+            peers.AskOthersAsync(Question, own).Observe("the claim of a stream");
         }
     }
 

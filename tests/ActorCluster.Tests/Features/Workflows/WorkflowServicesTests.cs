@@ -84,16 +84,6 @@ public sealed class WorkflowServicesTests : PatientTestKit
         Assert.Equal(0, entries);
     }
 
-    [Fact]
-    public async Task A_decision_is_not_applied_while_a_member_would_record_another_result()
-    {
-        var step = new WorkflowEvent(WorkflowEventKind.ActivityScheduled) { Data = """{"decided": {"commit": "IgFh", "result": "7"}}""" };
-
-        var prepared = await _commits.PrepareAsync(step, _bench.Call().Unary);
-
-        Assert.Equal((null, "unavailable"), (prepared.Commit, prepared.Failure?.Type));
-    }
-
     /// <summary>Waits for the next turn, and returns a response to it.</summary>
     private static async Task<P.OrchestratorResponse> NextTurnAsync(BenchCall stream, P.OrchestratorAction action)
     {

@@ -51,9 +51,9 @@ internal sealed class CommitActions(
             var commit = read(action.Data ?? "");
             var (keys, streams, batches, json) = commit;
             action = action with { Data = json, Tags = TagsOf(action, commit) };
-            if (await FailureOfDecisionAsync(commit, call.RequestAborted) is { } failure)
+            if (commit.Refusal is { } refused)
             {
-                return action with { Failure = failure };
+                return action with { Failure = WorkflowFailure.Permanent(Client.ErrorCodes.Refused, refused) };
             }
 
             if (Client.Wire.HeaderTags.Read(action.Tags) is { } headers)
@@ -158,26 +158,6 @@ internal sealed class CommitActions(
         }
 
         return tags.Count == 0 ? null : tags;
-    }
-
-    /// <summary>A member of an earlier release would apply the commit, and record another result.</summary>
-    private async ValueTask<WorkflowFailure?> FailureOfDecisionAsync(TurnCommit commit, CancellationToken cancellation)
-    {
-        if (commit.Refusal is { } refusal)
-        {
-            return WorkflowFailure.Permanent(Client.ErrorCodes.Refused, refusal);
-        }
-
-        try
-        {
-            return commit.Result is null || await formats.CanUseAsync(LogFormat.ThatAdded(LogKind.AgreeOnServices), cancellation)
-                ? null
-                : new(Client.ErrorCodes.Unavailable, "a decision in a workflow needs release 0.10 at all members: upgrade them");
-        }
-        catch (ReadUnavailableException alone)
-        {
-            return new(Client.ErrorCodes.Unavailable, alone.Message);
-        }
     }
 
     private string? ProblemOfRoom(WireOperation[] operations, int streamConditions)
