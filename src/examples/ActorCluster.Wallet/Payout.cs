@@ -13,9 +13,11 @@ internal sealed class Payout : TaskOrchestrator<Withdrawn, bool>
     {
         undo.Add("refund", () => context.UpdateAsync<Account>(payout.Owner, _ => [new Credited(payout.Amount)]));
         var isPaid = await context.CallActivityAsync<bool>(nameof(PayToBank), payout, UntilAnswered);
-        return isPaid ? true : throw new InvalidOperationException("the bank has declined");
+        return isPaid ? true : throw new PayoutDeclinedException();
     });
 }
+
+internal sealed class PayoutDeclinedException() : Exception("the bank has declined");
 
 /// <summary>An activity may run twice, also after a restore. The request's ID tells the bank that both calls mean one payment.</summary>
 internal class PayToBank(Bank bank) : TaskActivity<Withdrawn, bool>

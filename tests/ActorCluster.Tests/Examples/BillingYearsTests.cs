@@ -102,7 +102,8 @@ public sealed class BillingYearsTests
         var workflows = node.Services.GetRequiredService<ClusterNode>().Replica.WorkflowService;
         var before = workflows.Sessions.Count;
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(node.Services.GetRequiredService<TimeProvider>()).AddClusterApi(_ => (ActorClusterClient)node.Cluster);
+        builder.Services.AddSingleton(node.Services.GetRequiredService<TimeProvider>());
+        builder.Services.AddClusterApi(_ => (ActorClusterClient)node.Cluster);
         builder.Services.AddBilling().AddRenewals(version);
         var host = builder.Build();
         await Task.Run(() => host.StartAsync());

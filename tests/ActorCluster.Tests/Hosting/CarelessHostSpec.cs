@@ -115,7 +115,7 @@ public sealed class CarelessHostSpec : IDisposable
     public async Task A_node_does_not_depend_on_the_context_that_started_it_or_first_called_a_breaker()
     {
         var config = Akka.Configuration.ConfigurationFactory.ParseString($"""
-            {Regex.Replace(Hocon, ":0", _ => $":{PostgresServer.FreePort()}")}
+            {Regex.Replace(Hocon, ":0", _ => $":{LocalCluster.FreePorts(1)[0]}")}
             actorcluster.breakers.pay.call-timeout = 50ms
             """);
         var node = InBlockedContext(() => ClusterNode.Start(config, new Core.NodeId("host")));
