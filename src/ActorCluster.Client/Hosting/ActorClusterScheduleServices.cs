@@ -47,8 +47,7 @@ public static class ActorClusterScheduleServices
     /// <summary>The cluster would refuse these too, but only after an embedded node has replaced its predecessor.</summary>
     private static string? MistakeOf(ScheduleDefinition definition)
     {
-        // A host without a time zone database leaves the zone to the nodes.
-        if (definition.TimeZone is { Length: > 0 } zone && !IsKnown(zone) && IsKnown("Europe/London"))
+        if (definition.TimeZone is { Length: > 0 } zone && !TimeZoneNames.IsKnown(zone, TimeZoneNames.SystemFolder))
         {
             return $"the time zone '{zone}' is unknown: give a name such as Europe/Berlin";
         }
@@ -66,7 +65,5 @@ public static class ActorClusterScheduleServices
         {
             return mistake.Message;
         }
-
-        static bool IsKnown(string zone) => TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Text.RegularExpressions;
+using ActorCluster.Client.Schedules;
 using NodaTime;
 using NodaTime.TimeZones;
 
@@ -11,17 +11,13 @@ namespace ActorCluster.Schedules;
 /// IANA's names only with ICU.
 /// </summary>
 /// <param name="folder">The system's compiled zones; null if it has none.</param>
-internal sealed partial class TimeZones(string? folder)
+internal sealed class TimeZones(string? folder)
 {
     private readonly ConcurrentDictionary<string, ITimeZone> _found = [];
 
     public static ITimeZone Utc { get; } = ZoneRule.Parse("UTC0");
 
-    public static string? SystemFolder { get; } = OperatingSystem.IsWindows() ? null
-        : Environment.GetEnvironmentVariable("TZDIR") is { Length: > 0 } given ? given
-        : "/usr/share/zoneinfo";
-
-    public static TimeZones OfSystem { get; } = new(SystemFolder);
+    public static TimeZones OfSystem { get; } = new(TimeZoneNames.SystemFolder);
 
     /// <param name="name">IANA's name, or the name on Windows.</param>
     /// <returns>Null if the zone is unknown.</returns>
@@ -37,20 +33,16 @@ internal sealed partial class TimeZones(string? folder)
         return zone is null ? null : _found.GetOrAdd(name, zone);
     }
 
-    /// <summary>A name must mean the same at every node. That excludes "localtime", which is a link to the machine's own zone.</summary>
-    [GeneratedRegex(@"\A[A-Z][A-Za-z0-9_+-]*(/[A-Z][A-Za-z0-9_+-]*)*\z")]
-    private static partial Regex IanaName();
-
     private ITimeZone? FromFile(string name)
     {
-        if (folder is null || !IanaName().IsMatch(name) || !File.Exists(Path.Combine(folder, name)))
+        if (TimeZoneNames.FileOf(name, folder) is not { } file)
         {
             return null;
         }
 
         try
         {
-            return ZoneFile.Read(File.ReadAllBytes(Path.Combine(folder, name)));
+            return ZoneFile.Read(File.ReadAllBytes(file));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or FormatException)
         {

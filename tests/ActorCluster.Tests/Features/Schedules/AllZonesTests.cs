@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using ActorCluster.Client.Schedules;
 using ActorCluster.Schedules;
 using Xunit;
 
@@ -17,7 +18,7 @@ public sealed class AllZonesTests
     public async Task Each_occurrence_fires_once_at_its_instant_in_every_zone()
     {
         // The lines "Z name …" and "L target name" declare zones and links.
-        var names = File.ReadLines(Path.Combine(TimeZones.SystemFolder!, "tzdata.zi")).Select(line => line.Split(' '))
+        var names = File.ReadLines(Path.Combine(TimeZoneNames.SystemFolder!, "tzdata.zi")).Select(line => line.Split(' '))
             .Where(words => words[0] is "Z" or "L").Select(words => words[0] == "Z" ? words[1] : words[2]).ToList();
         Assert.True(names.Count > 400);
         Assert.All(names, name => Assert.NotNull(TimeZones.OfSystem.Find(name)));

@@ -1,0 +1,42 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Schedules;
+using ActorCluster.Hosting;
+using ActorCluster.Schedules;
+using Microsoft.Extensions.DependencyInjection;
+using NodaTime;
+using NodaTime.TimeZones;
+using Xunit;
+
+namespace ActorCluster.Tests.Schedules;
+
+public sealed class TimeZoneNamesTests
+{
+    /// <summary>After an update of Noda Time, add the names that this test prints to time-zones.txt.</summary>
+    [Fact]
+    public void The_clients_list_has_exactly_the_names_of_the_nodes_library()
+    {
+        var names = DateTimeZoneProviders.Tzdb.Ids.Union(TzdbDateTimeZoneSource.Default.WindowsToTzdbIds.Keys).ToList();
+
+        Assert.Empty(names.Except(TimeZoneNames.ReadBuiltIn()));
+        Assert.Empty(TimeZoneNames.ReadBuiltIn().Except(names));
+    }
+
+    [Theory]
+    [InlineData("US/Eastern", true)]
+    [InlineData("Eastern Standard Time", true)]
+    [InlineData("eastern standard time", false)]
+    [InlineData("Europe/Berln", false)]
+    [InlineData("utc", false)]
+    [InlineData("posix/Europe/Berlin", false)]
+    [InlineData("localtime", false)]
+    [InlineData("Europe", false)]
+    public void A_host_takes_the_zones_that_a_node_takes_with_or_without_the_systems_database(string zone, bool isKnown)
+    {
+        var definition = new ScheduleDefinition(ScheduleTarget.Event("nights")) { Cron = "0 3 * * *", TimeZone = zone };
+
+        Assert.Equal(isKnown, TimeZones.OfSystem.Find(zone) is not null);
+        Assert.Equal(isKnown, Record.Exception(() => new ServiceCollection().AddSchedule("nightly", definition)) is null);
+        Assert.Equal(isKnown, new TimeZones(folder: null).Find(zone) is not null);
+        Assert.Equal(isKnown, TimeZoneNames.IsKnown(zone, folder: null));
+    }
+}
