@@ -24,7 +24,8 @@ internal static class WorkflowChangeCommands
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Lists what the filters match, and changes nothing" };
     private static readonly Option<int?> TaskId = new("--task") { Description = "One activity, by the number that 'show' prints" };
     private static readonly Option<string?> Activity = new("--activity") { Description = "All open activities with this name" };
-    private static readonly Option<string?> Result = new("--result") { Description = "The activity's result, JSON" };
+    private static readonly Option<string?> Result =
+        new("--result") { Description = "The activity's result, JSON. Without it, the workflow reads false, 0 or null" };
 
     public static IEnumerable<Command> Create() =>
     [
@@ -79,7 +80,8 @@ internal static class WorkflowChangeCommands
         var (method, verb) = name == "purge" ? (HttpMethod.Delete, "") : (HttpMethod.Post, $"/{name}");
         var body = JsonArguments.Parse(parsed.GetValue(Result), "the result")?.GetRawText();
         var reply = await client.CallAsync(method, $"{WorkflowCommand.PathOf(id)}{verb}?{query}", body, cancellation);
-        return new Printout(reply, reply.GetProperty("changed").GetInt32() > 0 ? $"{id} {done}" : $"{id}: there was nothing to {name}");
+        var change = reply.TryGetProperty("outcome", out var outcome) ? $"{done}: {PlainText.OneLine($"{outcome}")}" : done;
+        return new Printout(reply, reply.GetProperty("changed").GetInt32() > 0 ? $"{id} {change}" : $"{id}: there was nothing to {name}");
     }
 
     /// <summary>Prints each page at once, so that a failure in the middle leaves a record of what was changed.</summary>

@@ -138,18 +138,18 @@ internal sealed class WorkflowStep : TimelineStep
         _ => null,
     };
 
-    private TimelineStep ActivityOf(ActivityRun run) => new(new(ItemKind.Activity, run.Call.Name!)
+    private TimelineStep ActivityOf(ActivityAttempt attempt) => new(new(ItemKind.Activity, attempt.Call.Name!)
     {
-        At = TimeOf(run.Call.AtUnixMs),
-        State = run.Result?.Kind switch
+        At = TimeOf(attempt.Call.AtUnixMs),
+        State = attempt.Result?.Kind switch
         {
             WorkflowEventKind.ActivityCompleted => "completed",
             WorkflowEventKind.ActivityFailed => "failed",
             _ => _isEnded ? "begun" : "waiting",
         },
-        Note = run.Attempts > 1 ? $"attempt {run.Attempts}" : null,
-        Data = run.Result?.Data is { } result ? Excerpts.Of(result) : null,
-        Error = Excerpts.Of(run.Result?.Failure),
+        Note = attempt.Number > 1 ? $"attempt {attempt.Number}" : null,
+        Data = attempt.Result?.Data is { } result ? Excerpts.Of(result) : null,
+        Error = Excerpts.Of(attempt.Result?.Failure),
     });
 
     private TimelineStep SignalOf(LinkedCommit commit)

@@ -37,7 +37,8 @@ public sealed class TimelineTests
 
         string[] fromOrder =
         [
-            "commit", ".*event orders #1", "..group g done", "...commit", "....workflow flow w running", ".....activity step waiting",
+            "commit", ".*event orders #1", "..group g done", "...commit", "....workflow flow w running",
+            ".....activity step failed Broken: it broke", ".....activity step waiting",
             ".....workflow child c failed Declined: no", "......commit", ".......key a put", "......commit", ".......event refunds #1",
             ".......key b put", "....event bills #1", ".key order put",
         ];
@@ -46,6 +47,30 @@ public sealed class TimelineTests
         Assert.Equal(fromOrder.Where(line => !line.Contains("key a")).Select(Unmarked), fromRefund.Select(Unmarked));
 
         static string Unmarked(string line) => line.Replace("*", "");
+    }
+
+    [Fact]
+    public async Task Each_attempt_has_its_own_time_and_many_attempts_displace_no_activity()
+    {
+        _rig.Start("w");
+        _rig.Turn("w", Activity(0, "first"));
+        _rig.Finish("w", 0, Result());
+        var began = _rig.NowUnixMs;
+        for (var attempt = 1; attempt <= 30; attempt++)
+        {
+            _rig.Turn("w", Activity(attempt));
+            _rig.NowUnixMs += 1000;
+            _rig.Finish("w", attempt, attempt < 30 ? Failure() : Result());
+        }
+
+        var timeline = await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, "w"))!);
+
+        var activities = timeline.Items.Where(item => item.Title is "first" or "step").ToList();
+        Assert.Equal("first", activities[0].Title);
+        Assert.Equal(
+            Enumerable.Range(10, 21).Select(attempt => ((string?)$"attempt {attempt}", began + ((attempt - 1) * 1000))),
+            activities.Skip(1).Select(item => (item.Note, item.At!.Value.ToUnixTimeMilliseconds())));
+        Assert.Equal(["failed", "completed"], activities.TakeLast(2).Select(item => item.State));
     }
 
     [Fact]

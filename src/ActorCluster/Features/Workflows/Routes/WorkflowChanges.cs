@@ -46,6 +46,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
         var isPlain = task is null && activity is null && (text is null || action != WorkAction.Skip);
         var parkedChange = new RetryParkedWork(id) { Skips = action != WorkAction.Retry };
         int changed;
+        string? outcome = null;
         if (WorkflowNames.IsEntity(id))
         {
             changed = isPlain
@@ -64,11 +65,13 @@ internal sealed class WorkflowChanges(WorkflowService service)
         }
         else
         {
-            var changes = Chosen(found, action, task, activity).Select(wait => Guarded(found, ChangeOf(id, wait, action, text)));
+            var chosen = Chosen(found, action, task, activity);
+            var changes = chosen.Select(wait => Guarded(found, ChangeOf(id, wait, action, text)));
             changed = (await SubmitAsync([.. changes], text, context.RequestAborted)).Sum();
+            outcome = action == WorkAction.Skip && chosen is [var first, ..] ? OutcomeOfSkip(first, text) : null;
         }
 
-        await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, changed));
+        await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, changed) { Outcome = outcome });
     }
 
     /// <summary>Changes one page of instances. Each is changed only if it still has the execution that was read.</summary>
@@ -195,6 +198,14 @@ internal sealed class WorkflowChanges(WorkflowService service)
             Text = skipsCommit ? "an operator has skipped the commit, so nothing was changed" : text,
         };
     }
+
+    private static string? OutcomeOfSkip(Wait wait, string? result) => wait.Activity switch
+    {
+        WorkflowNames.Stuck => null,
+        WorkflowNames.Commit => "the commit fails, and changes nothing",
+        _ when result is null => "it gets no result, which its code reads as false, 0 or null",
+        _ => $"it gets the result {WaitText.Cut(result)}",
+    };
 
     private static WorkflowOperation Guarded(WorkflowInfo instance, WorkflowOperation change) =>
         new GuardedChange(instance.Id, instance.ExecutionId, change);

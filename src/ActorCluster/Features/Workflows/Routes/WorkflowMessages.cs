@@ -23,7 +23,12 @@ internal sealed record StartOrSignalReply(string Id, bool IsStarted);
 internal sealed record WorkflowCountReply(long Count, IReadOnlyDictionary<string, long> ByStatus, string? Next);
 
 /// <summary>The result of a change. <c>Changed</c> is 0 if there was nothing to do.</summary>
-internal sealed record WorkflowChangeReply(string Id, int Changed);
+internal sealed record WorkflowChangeReply(string Id, int Changed)
+{
+    /// <summary>After a skip of open activities, what the workflow's code gets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Outcome { get; init; }
+}
 
 internal sealed record WorkflowFailureReply(string Type, string Message, string? StackTrace)
 {

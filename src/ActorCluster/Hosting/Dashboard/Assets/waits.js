@@ -39,11 +39,24 @@ const dismissButton = id => confirmed('Dismiss', {
 
 const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind !== 'turn' && skipButton(id)];
 
+const outcomeOf = result => result === ''
+  ? 'The workflow gets no result. Its code reads that as false, 0 or null, which may mean "declined".'
+  : `The workflow gets the result ${visible(shorten(result, 200))}`;
+
+/** Asks for a skipped activity's result, and says what the workflow's code will see. */
+function resultField() {
+  const outcome = h('p', { class: 'note warn' }, outcomeOf(''));
+  const input = field('Result, if any (JSON)', 'result');
+  input.oninput = ({ target }) => outcome.replaceChildren(outcomeOf(target.value.trim()));
+  return [input, outcome];
+}
+
 /** Each attempt of a retry policy has a new task, which may come while a dialog is open. So the name is used where it is unique. */
 function activityButtons(id, { taskId: task, activity, problem }, waits) {
   const choice = problem === 'retrying' && waits.filter(each => each.activity === activity).length === 1 ? { activity } : { task };
   const [name, done] = [visible(activity), `${id} goes on.`];
   const warning = 'An attempt that still runs may have its effect as well.';
+  const isCommit = activity === 'actorcluster.commit';
   return [
     confirmed('Retry', { question: `Retry ${name}?`, effect: `A new attempt begins now. ${warning}`, done },
       () => change(id, 'retry', choice)),
@@ -55,10 +68,10 @@ function activityButtons(id, { taskId: task, activity, problem }, waits) {
     }, ({ reason }) => change(id, 'fail', { ...choice, reason })),
     confirmed('Skip', {
       question: `Skip ${name}?`,
-      effect: `The workflow goes on as if it had succeeded. ${warning}`,
-      input: field('Result, if any (JSON)', 'result'),
+      effect: isCommit ? 'The commit fails, and changes nothing.' : `The activity is not tried again. ${warning}`,
+      input: !isCommit && resultField(),
       done,
-    }, ({ result }) => change(id, 'skip', choice, result)),
+    }, ({ result }) => change(id, 'skip', choice, result?.trim())),
   ];
 }
 
