@@ -70,6 +70,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The state does not record its last purge of a workflow instance.</summary>
     public bool OmitsLastPurge => agreedFormat < LogFormat.Services;
 
+    /// <summary>A circuit's probe always takes the oldest untried call.</summary>
+    public bool ProbesOldestUntriedCall => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
@@ -12,13 +13,9 @@ public sealed class ActivityCircuitTests
 {
     private const long TimeoutMs = 500;
 
-    private readonly WorkflowRig _rig = new();
+    private WorkflowRig _rig = new();
 
-    public ActivityCircuitTests()
-    {
-        _rig.Do(new ConnectWorker(WorkerOf(1, slots: 10_000) with { Filters = [new(WorkKind.Turn, "flow", [])] }));
-        Connect(2);
-    }
+    public ActivityCircuitTests() => ConnectWorkers();
 
     [Fact]
     public void Work_goes_to_the_closed_circuits_and_otherwise_waits_without_a_timer()
@@ -262,6 +259,82 @@ public sealed class ActivityCircuitTests
         Assert.Contains("held by the open breaker", WaitOf("a", WaitDepth.ForOne));
     }
 
+    [Theory]
+    [InlineData(LogFormat.DeclaredOutcomes, "d a c b")]
+    [InlineData(LogFormat.Services, "a b c d")]
+    public void Probes_alternate_between_the_newest_and_the_oldest_call_once_the_format_is_agreed(int format, string probes)
+    {
+        _rig = new(isRevised: false);
+        _rig.Agree(format);
+        ConnectWorkers();
+        Move(CircuitStage.Open);
+        Array.ForEach(["a", "b", "c", "d"], id => Call(id));
+
+        Assert.Equal(probes, string.Join(' ', Enumerable.Range(0, 4).Select(_ => FailProbe()).ToList()));
+    }
+
+    /// <summary>Every probe fails, and its call is retried. New calls come faster than probes, so the newest is never an old one.</summary>
+    [Theory]
+    [InlineData("no keys")]
+    [InlineData("one key")]
+    [InlineData("own keys")]
+    public void A_new_call_is_among_the_next_two_probes_and_no_call_starves(string keys) => Assert.All(Tier.Seeds(1, 5), seed =>
+    {
+        var random = new Random(seed);
+        _rig = new();
+        ConnectWorkers();
+        Move(CircuitStage.Open);
+        List<string> calls = [];
+        List<string> probes = [];
+        for (var round = 0; round < 30; round++)
+        {
+            for (var count = round == 0 ? 25 : random.Next(1, 3); count > 0; count--)
+            {
+                calls.Add($"call {calls.Count}");
+                _rig.Start(calls[^1]);
+                _rig.Turn(calls[^1], Tagged(0, "step", keys == "no keys" ? [] : [WorkflowTags.Key, keys == "one key" ? "k" : calls[^1]]));
+            }
+
+            probes.AddRange([FailProbe(), FailProbe()]);
+            Assert.Contains(calls[^1], probes.TakeLast(2));
+        }
+
+        Assert.Empty(calls.Take(keys == "one key" ? 10 : 25).Except(probes));
+    });
+
+    [Fact]
+    public void A_retry_gets_a_probe_although_untried_calls_keep_coming()
+    {
+        Call("unlucky");
+        Respond(Failure());
+        Move(CircuitStage.Open);
+        _rig.Turn("unlucky", Activity(1));
+        Call("bad", count: 5);
+
+        Assert.Equal(["bad", "unlucky"], new[] { FailProbe(), FailProbe() });
+    }
+
+    [Fact]
+    public void Calls_count_as_waiting_only_while_the_circuits_of_all_their_workers_are_open()
+    {
+        Connect(3);
+        Move(CircuitStage.Open);
+        Move(CircuitStage.Open, worker: 3);
+        Assert.Equal(0, Waiting());
+
+        Call("a", count: 7);
+        _rig.Start("keyed");
+        _rig.Turn("keyed", Tagged(0, "step", WorkflowTags.Key, "k"), Tagged(1, "step", WorkflowTags.Key, "k"));
+        Assert.Equal(9, Waiting());
+        Move(CircuitStage.Probing);
+        Assert.Equal(9, Waiting());
+
+        Move(CircuitStage.Closed, worker: 3);
+        Assert.Equal(0, Waiting());
+
+        int Waiting() => _rig.Ask<GuardedActivities>(new GuardedActivitiesQuery()).Activities.Single().Waiting;
+    }
+
     /// <summary>The second state is loaded from its snapshot all the time, so a rule that depends on memory makes the two differ.</summary>
     [Fact]
     public void Random_operations_break_no_invariant_and_need_nothing_but_the_rows() => Assert.All(
@@ -288,6 +361,24 @@ public sealed class ActivityCircuitTests
         rig.Ask<CircuitList>(new CircuitsQuery("n1")).Circuits;
 
     private WorkerCircuit Circuit(long worker = 2) => CircuitsOf(_rig).Single(each => each.Circuit.Worker == worker).Circuit;
+
+    private void ConnectWorkers()
+    {
+        _rig.Do(new ConnectWorker(WorkerOf(1, slots: 10_000) with { Filters = [new(WorkKind.Turn, "flow", [])] }));
+        Connect(2);
+    }
+
+    /// <summary>Lets a probe fail, and its instance retry. Returns that instance.</summary>
+    private string FailProbe()
+    {
+        Move(CircuitStage.Probing);
+        var probe = Assert.Single(_rig.Held(2));
+        Respond(Failure());
+        Move(CircuitStage.Open);
+        _rig.Turn(probe.Id, Activity(probe.New[0].TaskId + 100));
+        _rig.Restart();
+        return probe.Id;
+    }
 
     private void Connect(long id) => _rig.Do(new ConnectWithBreakers(
         [new("Step", $"breaker {id}", TimeoutMs, 5, 5000, 30_000)],

@@ -12,6 +12,8 @@ namespace ActorCluster.Core.Workflows.Circuits;
 /// attempts fail → CircuitsChanged → the node's actor is stopped → MoveCircuit(Open) → work stays queued
 /// back-off → new actor → MoveCircuit(Probing) → one attempt succeeds → CircuitsChanged → MoveCircuit(Closed) → the window grows from 1
 /// </code>
+/// Probes alternate between the newest untried call and the oldest call of all. So a good call does not wait for each of the bad ones
+/// before it, and every call gets its turn.
 /// </summary>
 internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispatcher work)
 {
@@ -68,6 +70,7 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
         {
             var isSuspect = failingSince > 0 && failingSince < before.LastSuccess;
             gate.Circuit = before.AfterFailure(number, failure, gate.Running, isSuspect, isCounted: lastFailure > before.LastSuccess);
+            gate.Circuit = gate.Circuit with { ProbesOldest = ProbesNewest(before, QueueName.Of(lease)) };
         }
 
         Save(worker, gate.Circuit, wakesNode: failure is not null || before.Stage != CircuitStage.Closed);
@@ -79,9 +82,13 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
     /// <summary>Whether the circuits of all its workers keep a queue waiting.</summary>
     public bool Holds(QueueName queue) => work.Serving(queue).ToList() is [_, ..] serving && !serving.Exists(each => each.Admits(queue));
 
-    /// <summary>A retry may be of a call that always fails. So it is a probe only if no other call waits.</summary>
+    /// <summary>Whether the worker's next call from a queue is a probe, and should be that queue's newest.</summary>
+    public bool ProbesNewest(WorkerSlots worker, QueueName queue) =>
+        worker.GateOf(queue.Kind, queue.Name) is { } gate && ProbesNewest(gate.Circuit, queue);
+
+    /// <summary>A retry may be of a call that always fails. So it yields to an untried call, unless it is the oldest call's turn.</summary>
     public bool KeepsProbeFrom(WorkerSlots worker, QueueName queue) => queue.IsRetry
-        && worker.GateOf(queue.Kind, queue.Name) is { Circuit.Stage: CircuitStage.Probing }
+        && worker.GateOf(queue.Kind, queue.Name) is { Circuit: { Stage: CircuitStage.Probing, ProbesOldest: false } }
         && work.Firsts.Any(item => !item.IsRetry && IsOf(item, queue.Name) && worker.Matches(QueueName.Of(item)));
 
     /// <summary>The failure of an item that may fall back, if the circuits of all its workers are open; otherwise null.</summary>
@@ -155,6 +162,9 @@ internal sealed class ActivityCircuits(RuleContext context, Totals totals, Dispa
 
     private static bool IsOf(WorkItem item, string activity) =>
         item.Kind == WorkKind.Activity && item.Name.Equals(activity, StringComparison.OrdinalIgnoreCase);
+
+    private bool ProbesNewest(WorkerCircuit circuit, QueueName queue) =>
+        circuit is { Stage: CircuitStage.Probing, ProbesOldest: false } && !queue.IsRetry && !context.Earlier.ProbesOldestUntriedCall;
 
     private void Replace(WorkerSlots worker, WorkerCircuit circuit)
     {

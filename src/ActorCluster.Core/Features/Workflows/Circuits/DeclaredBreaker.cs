@@ -12,10 +12,20 @@ namespace ActorCluster.Core.Workflows.Circuits;
 internal sealed record DeclaredBreaker(
     string Activity, string Name, long TimeoutMs, int MaxFailures, long ResetAfterMs, long MaxResetAfterMs)
 {
+    private const string NamePrefix = "activity:";
     private const long DayMs = 86_400_000;
 
     /// <summary>Whether the node's breaker already refuses calls when the worker connects.</summary>
     public bool StartsOpen { get; init; }
+
+    /// <summary>The ID of the worker's instance.</summary>
+    public string Instance => Name[(Name.LastIndexOf('@') + 1)..];
+
+    /// <summary>The space is null for the default one.</summary>
+    public static string NameOf(string? space, string activity, string instance) =>
+        $"{NamePrefix}{(space is null ? "" : space + ":")}{activity}@{instance}";
+
+    public static bool IsName(string breaker) => breaker.StartsWith(NamePrefix, StringComparison.Ordinal) && breaker.Contains('@');
 
     public static DeclaredBreaker Read(ref CompactReader reader) =>
         new(reader.Text(), reader.Text(), reader.Number(), (int)reader.Number(), reader.Number(), reader.Number())

@@ -66,6 +66,9 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     /// </summary>
     public bool AwaitsUntriedCall { get; init; }
 
+    /// <summary>Whether the last probe was the newest untried call, and has failed. The next then takes the oldest call of all.</summary>
+    public bool ProbesOldest { get; init; }
+
     /// <summary>These two are from the same sequence as <see cref="Since"/>.</summary>
     public long LastSuccess { get; init; }
 
@@ -76,6 +79,8 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
     public string ErrorMessage { get; init; } = "";
 
     public string LastError => ErrorType == "" ? "" : $"{ErrorType}: {ErrorMessage}";
+
+    public bool IsOpen => Stage is not (CircuitStage.Closed or CircuitStage.ProbeSucceeded);
 
     public StoreKey RowKey => WorkflowTables.KeyOf(Worker).Text(Breaker.Activity.ToUpperInvariant());
 
@@ -104,6 +109,7 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
             FailuresInRow = 0,
             ExcusedInRow = 0,
             LastSuccess = number,
+            ProbesOldest = false,
         };
         if (Window == NoWindow)
         {
@@ -147,6 +153,11 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
         writer.Flag(AwaitsUntriedCall);
         writer.Text(ErrorType);
         writer.Text(ErrorMessage);
+        if (ProbesOldest)
+        {
+            writer.Flag(true);
+        }
+
         return writer.Written;
     }
 
@@ -165,5 +176,6 @@ internal sealed record WorkerCircuit(long Worker, DeclaredBreaker Breaker)
         AwaitsUntriedCall = reader.Flag(),
         ErrorType = reader.Text(),
         ErrorMessage = reader.Text(),
+        ProbesOldest = !reader.IsAtEnd && reader.Flag(),
     };
 }

@@ -33,7 +33,8 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
     {
         while (!backlog.IsControlled && backlog.Queues.NextFor(worker, CanTake) is { } item)
         {
-            work.Lease(work.Detach(item), worker);
+            var next = work.Circuits.ProbesNewest(worker, QueueName.Of(item)) ? backlog.NewestBehind(item) : item;
+            work.Lease(work.Detach(next), worker);
         }
     }
 
@@ -122,7 +123,7 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
             }
             else if (backlog.Next(HasRoomFor) is { } next)
             {
-                Place(work.Detach(next));
+                PlaceQueued(next);
             }
             else
             {
@@ -133,6 +134,19 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
         if (reclassified == ReclassifiedPerEntry)
         {
             work.ContinueSoon();
+        }
+    }
+
+    private void PlaceQueued(WorkItem first)
+    {
+        var queue = QueueName.Of(first);
+        if (Array.Find(work.Workers, worker => work.Circuits.ProbesNewest(worker, queue) && CanTake(worker, queue)) is { } probing)
+        {
+            work.Lease(work.Detach(backlog.NewestBehind(first)), probing);
+        }
+        else
+        {
+            Place(work.Detach(first));
         }
     }
 

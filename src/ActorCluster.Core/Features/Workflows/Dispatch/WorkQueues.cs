@@ -161,6 +161,14 @@ internal sealed class WorkQueues
         return oldest?.Item;
     }
 
+    /// <summary>The queue must have an item.</summary>
+    public WorkItem LastOf(QueueName name)
+    {
+        using var cursor = _store.Scan(WorkflowTables.Queues, name.Encode(), StoreKey.PrefixEnd(name.Encode()), isDescending: true);
+        cursor.MoveNext();
+        return WorkItem.Find(_store, cursor.Value)!;
+    }
+
     private static bool IsOrdinary(QueueName name) => name is { HasLanes: false, Priority: 0 };
 
     private void Open(QueueFront front)

@@ -89,11 +89,22 @@ internal sealed class Backlog
         return null;
     }
 
+    /// <summary>The last item of a first one's queue, or of its last key. Returns the first if a limit holds that one.</summary>
+    public WorkItem NewestBehind(WorkItem first)
+    {
+        var queue = QueueName.Of(first);
+        var last = Queues.LastOf(queue);
+        var newest = queue.HasLanes ? _lanes.LastBehind(last) : last;
+        return Limits.HoldOf(newest) is null && !IsUnclassified(newest) ? newest : first;
+    }
+
     private static bool IsBefore(QueueFront one, QueueFront? other) => other is null
         || one.Queue.Priority > other.Queue.Priority
         || (one.Queue.Priority == other.Queue.Priority && one.Position < other.Position);
 
-    private bool IsUnclassified(QueueFront front) => front.Item is { IsReclassified: false, Flow.Key: "" } item
+    private bool IsUnclassified(QueueFront front) => IsUnclassified(front.Item);
+
+    private bool IsUnclassified(WorkItem item) => item is { IsReclassified: false, Flow.Key: "" }
         && Limits.Find(item)?.Effective is { } limit
         && (!string.IsNullOrEmpty(limit.KeyFrom) || (limit.Priority is { } priority && priority != item.Flow.Priority));
 
