@@ -11,6 +11,8 @@ internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition defi
 
     private volatile bool _hasClaimed;
 
+    public bool HasClaimed => _hasClaimed;
+
     /// <summary>Changes no owner.</summary>
     /// <inheritdoc cref="ClaimAsync"/>
     public Task<string?> TryAsync(CancellationToken cancellation) =>

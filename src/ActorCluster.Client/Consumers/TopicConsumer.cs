@@ -173,7 +173,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     {
         if (Ownership is not null && await Ownership.ClaimAsync(_stopping.Token).ConfigureAwait(false) is { } refusal)
         {
-            throw new NameRefusedException(refusal);
+            throw new NameRefusedException(refusal) { IsTakeover = Ownership.HasClaimed };
         }
 
         if (_hasJoined)

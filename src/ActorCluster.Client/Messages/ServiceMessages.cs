@@ -71,12 +71,13 @@ internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Def
     public long KeepCompletedMs { get; init; }
 }
 
-/// <summary>A handler, worker, table, outbox or inbox of an instance.</summary>
-/// <param name="Kind">handler, worker, table, outbox, inbox or spaces.</param>
+/// <summary>A handler, worker, table, outbox or inbox of an instance. In a list of services, the node adds its circuits.</summary>
+/// <param name="Kind">handler, worker, table, outbox, inbox, spaces, schedule or circuit.</param>
 /// <param name="Name">Tells apart the parts of one kind.</param>
-/// <param name="Cause">check, work, setup, cluster, database, permission or name; null without a problem.</param>
+/// <param name="Cause">check, work, setup, cluster, database, permission or name; for a circuit, open or dependency.</param>
 /// <param name="Problem">The problem in words; null if the caller may not see it.</param>
-internal sealed record PartReport(string Kind, string Name, string? Cause = null, string? Problem = null);
+/// <param name="IsTakenOver">True if the part has had its name, and another service has taken that over.</param>
+internal sealed record PartReport(string Kind, string Name, string? Cause = null, string? Problem = null, bool? IsTakenOver = null);
 
 /// <summary>A table's report within its instance's.</summary>
 /// <param name="Topic">The source.</param>
@@ -101,10 +102,15 @@ internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanW
 /// <param name="Space">The space of its client; null for its user's default space.</param>
 /// <param name="Tables">The tables of that space. A node takes only those of the default space this way.</param>
 /// <param name="Versions">Its offers for the tables that it runs or waits for, in any space.</param>
+/// <param name="MinInstances">How many instances of the service should work; null for one.</param>
 internal sealed record InstanceReport(
     string Stage, string Build, string Release, string Defaults, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
-    CarriedTable[]? Tables = null, TableVersion[]? Versions = null)
+    CarriedTable[]? Tables = null, TableVersion[]? Versions = null, int? MinInstances = null)
 {
+    /// <summary>The <see cref="InstanceAccepted.Format"/> of the nodes that know all fields.</summary>
+    public const int Format = 11;
+
+    public const int MaxMinInstances = 1000;
     public const int MaxParts = 200;
     public const int MaxTables = 20;
     public const int MaxVersions = 1000;
@@ -114,12 +120,17 @@ internal sealed record InstanceReport(
     public const long MaxSilenceTimeoutMs = 86_400_000;
 
     public static string Cut(string text, int length) => text.Length <= length ? text : $"{text[..(length - 1)]}…";
+
+    /// <summary>A node of release 0.10 refuses a report with a field that it does not know.</summary>
+    public InstanceReport ForEarlierNodes() =>
+        this with { MinInstances = null, Parts = [.. Parts.Select(part => part with { IsTakenOver = null })] };
 }
 
 /// <param name="Tables">The IDs of the tables whose reports the node has taken.</param>
 /// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
 /// <param name="Versions">The offers of the service's other running instances that have the same user.</param>
-internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null);
+/// <param name="Format">The latest format of reports that the node takes; 0 from release 0.10.</param>
+internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null, int Format = 0);
 
 /// <summary>An instance as a node knows it.</summary>
 /// <param name="Id">Its machine's name, and a random suffix for each start.</param>

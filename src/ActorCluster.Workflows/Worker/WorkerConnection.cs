@@ -81,7 +81,10 @@ internal sealed partial class WorkerConnection(IServiceProvider services, ILogge
 
         // The status of a denial has etcd's fixed text. The missing permission is in the metadata.
         var detail = failure.Trailers.GetValue(GrpcException.DetailHeader);
-        var problem = new WorkProblem(CauseOf(failure), detail is null ? failure.Status.Detail : Uri.UnescapeDataString(detail));
+        var problem = new WorkProblem(CauseOf(failure), detail is null ? failure.Status.Detail : Uri.UnescapeDataString(detail))
+        {
+            IsTakeover = _wasAccepted && CauseOf(failure) == ProblemCause.Name,
+        };
         lock (_gate)
         {
             var isNew = _failure?.Cause != problem.Cause;

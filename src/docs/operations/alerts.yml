@@ -1,5 +1,6 @@
 groups:
   - name: actorcluster
+    interval: 5s   # Prometheus's default of a minute would delay each alert by up to two
     rules:
       - alert: NodeDown
         expr: up{job="actorcluster"} == 0
@@ -77,13 +78,21 @@ groups:
         annotations:
           summary: "{{ $labels.node }} fails {{ $value }} requests per second"
       - alert: ServiceDown
-        expr: actorcluster_breaker_state{state="closed"} == 0
+        expr: actorcluster_breaker_state{state="closed", breaker!~"activity:.*@.*"} == 0
         for: 1m
         annotations:
           summary: >-
             {{ $labels.node }} does not call {{ $labels.breaker }}.
             {{- range printf "actorcluster_breaker_last_error{node=%q,breaker=%q}" $labels.node $labels.breaker | query }}
             Its last error: {{ .Labels.error }}{{ end }}
+      - alert: CallsHeld
+        expr: max by (name, space) (actorcluster_workflow_held_calls) > 0
+        for: 15s
+        annotations:
+          summary: >-
+            {{ $value }} calls of {{ $labels.name }} wait behind open circuits.
+            {{- range printf "topk(1, actorcluster_workflow_held_calls{name=%q,space=%q})" $labels.name $labels.space | query }}
+            The last error: {{ .Labels.error }}{{ end }}
       - alert: SagaStuck
         expr: max(actorcluster_sagas{status="stuck"}) > 0
         annotations:
@@ -102,16 +111,23 @@ groups:
         for: 15s
         annotations:
           summary: "Service {{ $labels.service }} has no working instance: actorcluster service list"
+      - alert: TooFewInstances
+        expr: max by (service, space) (actorcluster_service_missing_instances) > 0
+        for: 15s
+        annotations:
+          summary: "Service {{ $labels.service }} lacks {{ $value }} of the instances that it needs: actorcluster service list"
       - alert: InstanceHasProblem
         expr: max by (service, space, instance_id, cause) (actorcluster_service_problem) > 0
         for: 15s
         annotations:
           summary: "Instance {{ $labels.instance_id }} has a problem ({{ $labels.cause }}): actorcluster service show {{ $labels.service }}"
       - alert: InstanceSilent
-        expr: max by (service, space, instance_id) (actorcluster_service_instance_state{state="silent"}) > 0
-        for: 30s
+        # An instance is silent for only 15 s, which a scrape can miss. So its first 30 s as gone count too.
+        expr: >-
+          max by (service, space, instance_id) (actorcluster_service_instance_state{state=~"silent|gone"})
+          unless max by (service, space, instance_id) (actorcluster_service_instance_state{state="gone"} offset 30s)
         annotations:
-          summary: "Instance {{ $labels.instance_id }} of {{ $labels.service }} is silent, and may still hold work"
+          summary: "Instance {{ $labels.instance_id }} of {{ $labels.service }} is silent: it has crashed, is frozen or is cut off"
       - alert: TableStands
         expr: max by (table, space, state) (actorcluster_table_state{state=~"failing|silent"}) > 0
         for: 5m

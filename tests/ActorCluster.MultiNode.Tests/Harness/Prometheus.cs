@@ -5,7 +5,7 @@ using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
-/// <summary>A Prometheus on loopback that scrapes one node and evaluates the manual's alerts, both every second.</summary>
+/// <summary>A Prometheus on loopback that scrapes nodes and evaluates the manual's alerts.</summary>
 internal sealed class Prometheus : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-prometheus-");
@@ -13,20 +13,29 @@ internal sealed class Prometheus : IAsyncDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly ChildProgram _program;
 
-    public Prometheus(string target)
+    private Prometheus(string global, string[] targets)
     {
         var file = Path.Combine(_folder.FullName, "prometheus.yml");
         File.WriteAllText(file, $$"""
-            global: { scrape_interval: 1s, evaluation_interval: 1s }
+            {{global}}
             rule_files: [{{JsonSerializer.Serialize(Path.GetFullPath(Manual.PathOf("operations/alerts.yml")))}}]
             scrape_configs:
               - job_name: actorcluster
                 static_configs:
-                  - targets: ["{{target}}"]
+                  - targets: {{JsonSerializer.Serialize(targets)}}
             """);
         _program = new(ForeignProgram.Command(
             "prometheus", $"--config.file={file}", $"--web.listen-address={_address}", $"--storage.tsdb.path={_folder.FullName}/data"));
     }
+
+    /// <summary>The time within which an alert about a service must fire, and end.</summary>
+    public static TimeSpan Promised { get; } = TimeSpan.FromSeconds(90);
+
+    public static Prometheus ScrapingEachSecond(string target) => new("global: { scrape_interval: 1s }", [target]);
+
+    /// <summary>Has the intervals of the production page.</summary>
+    public static Prometheus AsInProduction(params string[] targets) =>
+        new(File.ReadLines(Manual.PathOf("production.md")).SkipWhile(line => line != "```yaml prometheus.yml").ElementAt(1), targets);
 
     public Task WhenReadyAsync() => _program.WhenPrintedAsync("Server is ready");
 
@@ -39,16 +48,19 @@ internal sealed class Prometheus : IAsyncDisposable
     ];
 
     /// <returns>The alert's summary.</returns>
-    public Task<string> WhenFiringAsync(string name) => Eventually.GetAsync($"the alert {name} fires", async () =>
-        (await ReadAlertsAsync(name)).Find(alert => $"{alert["state"]}" == "firing")?["annotations"]!["summary"]!.ToString(), everyMs: 250);
+    public Task<string> WhenFiringAsync(string name, TimeSpan? timeout = null, string saying = "") => Eventually.GetAsync(
+        $"the alert {name} fires {saying}",
+        async () => (await ReadAlertsAsync(name)).Where(alert => $"{alert["state"]}" == "firing")
+            .Select(alert => $"{alert["annotations"]!["summary"]}").FirstOrDefault(summary => summary.Contains(saying)),
+        everyMs: 500, timeout ?? Promised);
 
     /// <returns>The summary of an alert whose condition holds, although not yet for long enough.</returns>
     public Task<string> WhenPendingAsync(string name) => Eventually.GetAsync($"the alert {name} is pending", async () =>
         (await ReadAlertsAsync(name)).FirstOrDefault()?["annotations"]!["summary"]!.ToString(), everyMs: 250);
 
-    /// <summary>Waits until the alert is neither firing nor pending.</summary>
-    public Task WhenEndedAsync(string name) =>
-        Eventually.HoldsAsync($"the alert {name} ends", async () => (await ReadAlertsAsync(name)).Count == 0);
+    /// <summary>Waits until the alert is neither firing nor pending. Without a name, that applies to all.</summary>
+    public Task WhenEndedAsync(string? name = null) => Eventually.GetAsync(
+        $"the alert {name} ends", async () => (await ReadAlertsAsync(name)).Count == 0 ? "ended" : null, everyMs: 500, Promised);
 
     public async ValueTask DisposeAsync()
     {
@@ -57,8 +69,11 @@ internal sealed class Prometheus : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private async Task<List<JsonNode>> ReadAlertsAsync(string name) =>
-        [.. (await GetAsync("alerts"))["alerts"]!.AsArray().OfType<JsonNode>().Where(alert => $"{alert["labels"]!["alertname"]}" == name)];
+    private async Task<List<JsonNode>> ReadAlertsAsync(string? name) =>
+    [
+        .. (await GetAsync("alerts"))["alerts"]!.AsArray().OfType<JsonNode>()
+            .Where(alert => name is null || $"{alert["labels"]!["alertname"]}" == name),
+    ];
 
     private async Task<JsonNode> GetAsync(string path) =>
         JsonNode.Parse(await _http.GetStringAsync($"http://{_address}/api/v1/{path}"))!["data"]!;

@@ -4,6 +4,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Services;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -89,7 +90,45 @@ public sealed class BankOutageTests : IAsyncLifetime
         var timeline = await ((ActorClusterClient)_host.Cluster).Calls.GetAsync($"/v1/workflows/payment-{_orders}/timeline", default);
         Assert.Equal(error, listed.Reason);
         Assert.Contains($"held by the open breaker '{name}'; its last error: {error}", timeline.ToString().Replace("\\u0027", "'"));
-        Assert.Contains($"the breaker of {name} is open: {error}", Node.Breakers.Warnings());
+        await WhenWarningsAreAsync($"55 calls of activity 'Charge' wait behind open circuits; the last error: {error}");
+        Assert.Equal(ServiceState.Degraded, Node.Replica.ServiceBoard.All.Single().State);
+    }
+
+    [Fact]
+    public async Task An_open_circuit_for_which_nothing_waits_raises_no_warning_in_an_idle_hour()
+    {
+        await OpenAsync();
+        await Eventually.HoldsAsync("the calls are a warning", () => Node.Replica.Status().Warnings.Any(each => each.Contains("Charge")));
+        await using var scope = _host.Services.CreateAsyncScope();
+        foreach (var order in Enumerable.Range(1, _orders))
+        {
+            await scope.ServiceProvider.GetRequiredService<Template::OrderService>().CancelAsync($"{order}");
+        }
+
+        await _host.Clock.AdvanceAsync(TimeSpan.FromHours(1));
+
+        await WhenWarningsAreAsync();
+        Assert.Equal(BreakerState.Open, Breakers.Single().State);
+        var service = Node.Replica.ServiceBoard.All.Single();
+        Assert.Equal(ServiceState.Working, service.State);
+        Assert.Equal(["open", null], service.Instances.Single().WorstCircuits.Select(each => each.Part.Cause));
+    }
+
+    [Fact]
+    public async Task A_good_order_behind_25_bad_ones_is_paid_within_two_probes()
+    {
+        _bank.Respond = (key, stop) => int.Parse(key) <= 25 ? Down(key, stop) : Up(key, stop);
+        while (_orders < 25)
+        {
+            await PlaceAsync(1);
+            await _host.Clock.AdvanceAsync(Second);
+        }
+
+        var before = Breakers.Single().Openings;
+        await PlaceAsync(1);
+        await AdvanceUntilAsync("the good order is charged", () => !_bank.Charges.IsEmpty);
+
+        Assert.InRange(Breakers.Single().Openings - before, 0, 1);
     }
 
     [Fact]
@@ -244,6 +283,9 @@ public sealed class BankOutageTests : IAsyncLifetime
         Template::Registration.AddOrders(services, $"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false");
         services.AddSingleton(bank);
     }
+
+    private Task WhenWarningsAreAsync(params string[] expected) => Eventually.HoldsAsync(
+        $"the warnings are [{string.Join(", ", expected)}]", () => Node.Replica.Warnings(withCauses: true).SequenceEqual(expected));
 
     private async Task OpenAsync()
     {

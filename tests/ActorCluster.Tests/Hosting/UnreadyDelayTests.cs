@@ -27,6 +27,8 @@ public sealed class UnreadyDelayTests
 
     [Theory]
     [InlineData("UnreadyDelay", "5", "hours:minutes:seconds")]
+    [InlineData("RequestGrace", "5", "hours:minutes:seconds")]
+    [InlineData("MinInstances", "two", "whole number")]
     [InlineData("UnreadyDealy", "00:00:05", "is unknown")]
     public async Task A_mistyped_setting_fails_the_start(string name, string value, string expected) =>
         Assert.Contains(expected, (await Assert.ThrowsAsync<FormatException>(() => StartAsync(name, value))).Message);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Messages;
@@ -23,6 +24,18 @@ public sealed class ActorClusterServiceOptions
     /// toward the host's <c>ShutdownTimeout</c>. The host's setting <c>ActorClusterService:UnreadyDelay</c> overrides it.
     /// </summary>
     public TimeSpan UnreadyDelay { get; set; }
+
+    /// <summary>
+    /// With the defaults of 0.11, how long a stopping instance waits for its requests before its handlers and activities begin to stop;
+    /// 5 seconds by default. The host's setting <c>ActorClusterService:RequestGrace</c> overrides it.
+    /// </summary>
+    public TimeSpan RequestGrace { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// The cluster warns if fewer instances have worked for 15 seconds. From 1, the default, to 1000. Leave room for the instances that a
+    /// deployment replaces. The host's setting <c>ActorClusterService:MinInstances</c> overrides it.
+    /// </summary>
+    public int MinInstances { get; set; } = 1;
 
     /// <summary>
     /// How long the completed instances of this service's workflows stay, also those that have completed already. From a minute to 100
@@ -66,28 +79,56 @@ public sealed class ActorClusterServiceOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SilenceTimeout, TimeSpan.FromMilliseconds(InstanceReport.MaxSilenceTimeoutMs));
         ArgumentOutOfRangeException.ThrowIfLessThan(UnreadyDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(UnreadyDelay, TimeSpan.FromHours(1));
+        ArgumentOutOfRangeException.ThrowIfLessThan(RequestGrace, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(RequestGrace, TimeSpan.FromHours(1));
+        ArgumentOutOfRangeException.ThrowIfLessThan(MinInstances, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(MinInstances, InstanceReport.MaxMinInstances);
         if (KeepCompletedWorkflows is { TotalMilliseconds: < WorkerIdentity.MinKeepCompletedMs or > WorkerIdentity.MaxKeepCompletedMs })
         {
             throw new ArgumentOutOfRangeException(nameof(KeepCompletedWorkflows), KeepCompletedWorkflows, "give a minute to 100 years");
         }
     }
 
-    /// <summary>Takes the setting that depends on the platform, and not on the code.</summary>
+    /// <summary>Takes the settings that depend on the platform, and not on the code.</summary>
     /// <exception cref="FormatException">A setting is unknown or invalid.</exception>
     internal ActorClusterServiceOptions With(IConfiguration? host)
     {
         foreach (var setting in host?.GetSection("ActorClusterService").GetChildren() ?? [])
         {
-            if (!setting.Key.Equals(nameof(UnreadyDelay), StringComparison.OrdinalIgnoreCase))
-            {
-                throw new FormatException($"the setting {setting.Path} is unknown; known is {nameof(UnreadyDelay)}");
-            }
-
-            UnreadyDelay = ClientConfiguration.ParseTime(setting.Path, setting.Value ?? "");
+            Take(setting);
         }
 
         Validate();
         return this;
+    }
+
+    private void Take(IConfigurationSection setting)
+    {
+        var value = setting.Value ?? "";
+        if (Is(nameof(UnreadyDelay)))
+        {
+            UnreadyDelay = ClientConfiguration.ParseTime(setting.Path, value);
+        }
+        else if (Is(nameof(RequestGrace)))
+        {
+            RequestGrace = ClientConfiguration.ParseTime(setting.Path, value);
+        }
+        else if (!Is(nameof(MinInstances)))
+        {
+            throw new FormatException(
+                $"the setting {setting.Path} is unknown; known are {nameof(UnreadyDelay)}, {nameof(RequestGrace)} "
+                + $"and {nameof(MinInstances)}");
+        }
+        else if (int.TryParse(value, CultureInfo.InvariantCulture, out var count))
+        {
+            MinInstances = count;
+        }
+        else
+        {
+            throw new FormatException($"the setting {setting.Path} must be a whole number");
+        }
+
+        bool Is(string name) => setting.Key.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 
     private ActorClusterServiceOptions Agree(string service, bool isTakeover, string[] names)

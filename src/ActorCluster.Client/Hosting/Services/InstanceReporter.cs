@@ -111,7 +111,7 @@ internal sealed class InstanceReporter : IDisposable
 
     private static PartReport WorstOf(IEnumerable<WorkPart> results)
     {
-        var part = results.OrderByDescending(each => each.Problem?.Cause).First();
+        var part = results.MaxBy(each => each.Problem is { IsTakeover: true } ? ProblemCause.Check : each.Problem?.Cause)!;
         var report = new PartReport(Json.WordOf(part.Kind), Cut(part.Name, MaxNameLength));
         if (part.Problem is not { } problem)
         {
@@ -119,7 +119,12 @@ internal sealed class InstanceReporter : IDisposable
         }
 
         var text = part.Subject == part.Name ? problem.Text : $"{part.Subject}: {problem.Text}";
-        return report with { Cause = Json.WordOf(problem.Cause), Problem = Cut(text, MaxProblemLength) };
+        return report with
+        {
+            Cause = Json.WordOf(problem.Cause),
+            Problem = Cut(text, MaxProblemLength),
+            IsTakenOver = problem.IsTakeover ? true : null,
+        };
     }
 
     private async Task RunAsync()
@@ -201,9 +206,13 @@ internal sealed class InstanceReporter : IDisposable
     {
         var parts = _parts.GroupBy(part => (part.Kind, part.Name)).Select(WorstOf).OrderBy(part => part.Cause is null).Take(MaxParts);
         var tables = _stage == InstanceStage.Stopped ? [] : _work.Value.SelectMany(each => each.Tables).Take(MaxTables);
-        return new(
+        var report = new InstanceReport(
             Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, $"{_identity.Defaults}", [.. parts],
-            _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)]);
+            _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)],
+            _identity.Options.MinInstances > 1 ? _identity.Options.MinInstances : null);
+
+        // If an earlier node gets this report after all, its refusal resets the format for the next one.
+        return _accepted.Format >= Format ? report : report.ForEarlierNodes();
     }
 
     private void NoteFailure(Exception cause, bool isStop)

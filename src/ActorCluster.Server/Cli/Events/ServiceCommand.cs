@@ -3,6 +3,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Health;
 using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli.Events;
@@ -42,7 +43,8 @@ internal static class ServiceCommand
             row.service.Name, row.service.Space, row.service.State, row.instance?.Id ?? "none", row.instance?.State ?? "",
             PlainText.OneLine(row.instance?.Build ?? ""), row.instance is null ? "" : $"{row.instance.ReportAgeMs / 1000} s ago",
         ]);
-        PrintLines(list.Services.SelectMany(service => service.Warnings).Except(shown));
+        var warnings = list.Services.SelectMany(service => service.Warnings);
+        PrintLines(warnings.ExceptBy(shown.Select(LastingWarnings.KeyOf), LastingWarnings.KeyOf));
     }
 
     private static async Task<ServiceList> ListAsync(ClusterCalls client, CancellationToken stop) =>

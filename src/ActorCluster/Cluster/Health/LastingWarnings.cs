@@ -15,5 +15,5 @@ internal sealed class LastingWarnings
     }
 
     /// <summary>"3 sagas are stuck" and "4 sagas are stuck" are the same problem, but "read model m1" and "m2" are two.</summary>
-    private static string KeyOf(string warning) => string.Join(' ', warning.Split(' ').Where(word => word is not [>= '0' and <= '9', ..]));
+    public static string KeyOf(string warning) => string.Join(' ', warning.Split(' ').Where(word => word is not [>= '0' and <= '9', ..]));
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Background;
+using ActorCluster.Client.Messages;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using ActorCluster.Telemetry;
@@ -33,7 +34,9 @@ internal sealed class AppTablesFeature : ServedFeature
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer)
     {
-        var ofOwn = TableMonitoring.Concerns(TableMonitoring.ShownTo(viewer, replica.KnownTables));
+        var unexplained = replica.KnownTables
+            .Where(table => table.State is not (TableState.Failing or TableState.Silent) || !replica.TableSharing.HasOtherWarning(table));
+        var ofOwn = TableMonitoring.Concerns(TableMonitoring.ShownTo(viewer, unexplained));
         var spaces = TableMonitoring.SpacesWithProblems(replica.TableSharing.Board, replica.TableSpace, viewer);
         return spaces is [] ? ofOwn : ofOwn.Append(new($"Tables need attention in these spaces: {string.Join(", ", spaces)}", "spaces"));
     }

@@ -12,6 +12,9 @@ internal sealed class BoardSharing(TableBoard board, IPeerCalls peers)
 
     public TableBoard Board => board;
 
+    /// <summary>Whether a warning about a table's service says why the table fails or is silent.</summary>
+    public Func<KnownTable, bool> HasOtherWarning { get; set; } = _ => false;
+
     public Task AddAsync(ReportedTable table) => ShareAsync(new(table, IsForgotten: false));
 
     public Task ForgetAsync(KnownTable table) => ShareAsync(new(new(table.Space, table.Topic, table.Id, table.Report), IsForgotten: true));

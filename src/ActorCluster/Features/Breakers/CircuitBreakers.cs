@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Settings;
 using Akka.Actor;
 
@@ -30,10 +31,11 @@ public sealed class CircuitBreakers : ICircuitBreakers
     /// <inheritdoc/>
     public BreakerStatus? Reset(string dependency) => _breakers.GetValueOrDefault(dependency)?.Reset();
 
-    /// <summary>What an operator should look at: each breaker that refuses calls.</summary>
+    /// <summary>Each breaker that refuses calls. An activity's open circuit is left to the warning about the calls that wait.</summary>
     internal IEnumerable<string> Warnings(bool withCauses = true) =>
         from breaker in Status()
         where breaker.State != BreakerState.Closed
+        where breaker.State == BreakerState.Isolated || !DeclaredBreaker.IsName(breaker.Dependency)
         let state = breaker.State == BreakerState.Isolated ? "isolated" : withCauses ? $"open: {breaker.Reason}" : "open"
         select $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {state}";
 

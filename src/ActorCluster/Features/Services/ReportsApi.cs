@@ -37,6 +37,7 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
             $"a version may have {MaxNameLength} characters",
         { SilenceTimeoutMs: not (0 or (>= MinSilenceTimeoutMs and <= MaxSilenceTimeoutMs)) } =>
             $"the silence timeout must be 0, or from {MinSilenceTimeoutMs} to {MaxSilenceTimeoutMs} ms",
+        { MinInstances: < 1 or > MaxMinInstances } => $"the least number of instances must be from 1 to {MaxMinInstances}",
         { Parts.Length: > MaxParts } or { Tables.Length: > MaxTables } => $"a report may have {MaxParts} parts and {MaxTables} tables",
         { Versions: { } versions } when versions.Length > MaxVersions || versions.Any(each => each is null) =>
             $"a report may have {MaxVersions} versions of tables, and none may be null",
@@ -96,7 +97,7 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
         }
 
         var expired = board.InstancesOf(instance.Service).Where(each => each.HasExpired).Select(each => each.Id).ToArray();
-        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance));
+        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance), Format);
         await HttpReplies.WriteAsync(context, accepted);
     }
 

@@ -1,5 +1,7 @@
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Services;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Core.Workflows.Circuits;
 
 namespace ActorCluster.Services;
 
@@ -15,9 +17,10 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _instances = [];
     private readonly Dictionary<string, Silence> _silences = [];
+    private readonly Dictionary<string, List<KnownCircuit>> _circuitsBySpace = [];
 
-    /// <summary><see cref="KnownService.WithoutWorkMs"/> of each service that is registered or has an instance.</summary>
-    private readonly Dictionary<ServiceId, long> _services = [];
+    /// <summary>Each service that is registered or has an instance.</summary>
+    private readonly Dictionary<ServiceId, Shortage> _services = [];
     private HashSet<ServiceId> _registered = [];
     private long _bytes;
 
@@ -28,11 +31,13 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
             lock (_gate)
             {
                 var instances = _instances.Values.ToLookup(each => each.Instance.Service);
-                return
-                [
-                    .. _services.Select(each => new KnownService(each.Key, Show(instances[each.Key]), each.Value))
-                        .OrderBy(each => each.Id.Space, StringComparer.Ordinal).ThenBy(each => each.Id.Name, StringComparer.Ordinal),
-                ];
+                var circuits = _circuitsBySpace.Values.SelectMany(all => all).ToLookup(each => each.Circuit.Breaker.Instance);
+                var services =
+                    from service in _services
+                    let known = Show(instances[service.Key]).ConvertAll(each => each with { Circuits = [.. circuits[each.Id]] })
+                    select new KnownService(service.Key, known, service.Value.WithoutWorkMs, service.Value.TooFewMs);
+                var order = StringComparer.Ordinal;
+                return [.. services.OrderBy(each => each.Id.Space, order).ThenBy(each => each.Id.Name, order)];
             }
         }
     }
@@ -45,6 +50,29 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
         }
     }
 
+    public bool Knows(string instance)
+    {
+        lock (_gate)
+        {
+            return _instances.ContainsKey(instance);
+        }
+    }
+
+    /// <summary>Replaces the circuits of a space, which is null for the default one.</summary>
+    public void SetCircuits(string? space, IReadOnlyList<GuardedActivity> activities)
+    {
+        List<KnownCircuit> circuits = [.. activities.SelectMany(each => each.Circuits, (all, one) => new KnownCircuit(space, all, one))];
+        lock (_gate)
+        {
+            _circuitsBySpace.Remove(space ?? Space.Default);
+            if (circuits.Count > 0)
+            {
+                _circuitsBySpace[space ?? Space.Default] = circuits;
+            }
+        }
+    }
+
+    /// <summary>The instances lack their circuits.</summary>
     public List<KnownInstance> InstancesOf(ServiceId service)
     {
         lock (_gate)
@@ -78,7 +106,7 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
             _registered = [.. services];
             earlier.ExceptWith(_registered);
             _instances.Values.Where(each => earlier.Contains(each.Instance.Service)).ToList().ForEach(Remove);
-            _registered.ToList().ForEach(service => _services.TryAdd(service, 0));
+            _registered.ToList().ForEach(service => _services.TryAdd(service, default));
             DropUnusedServices();
         }
     }
@@ -114,7 +142,7 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
 
             _instances[instance.Id] = entry;
             _bytes += entry.Bytes;
-            _services[instance.Service] = entry.Known.Works ? 0 : _services.GetValueOrDefault(instance.Service);
+            _services[instance.Service] = ShortageAfter(entry);
             while (_bytes > maxBytes)
             {
                 Remove(_instances.Values.MaxBy(each => each.AgeMs)!);
@@ -146,12 +174,20 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
             }
 
             DropUnusedServices();
-            _services.Keys.ToList().ForEach(service => _services[service] += ms);
+            _services.Keys.ToList().ForEach(service => _services[service] = _services[service].After(ms));
         }
     }
 
     private static List<KnownInstance> Show(IEnumerable<Entry> entries) =>
         [.. entries.Select(each => each.Known).OrderBy(each => each.Id, StringComparer.Ordinal)];
+
+    private Shortage ShortageAfter(Entry reported)
+    {
+        var id = reported.Instance.Service;
+        var earlier = _services.GetValueOrDefault(id);
+        var service = new KnownService(id, InstancesOf(id), WithoutWorkMs: 0);
+        return new(reported.Known.Works ? 0 : earlier.WithoutWorkMs, service.Working >= service.MinInstances ? 0 : earlier.TooFewMs);
+    }
 
     private void DropUnusedServices()
     {
@@ -163,6 +199,12 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
     {
         _instances.Remove(entry.Instance.Id);
         _bytes -= entry.Bytes;
+    }
+
+    /// <summary>See <see cref="KnownService"/>.</summary>
+    private readonly record struct Shortage(long WithoutWorkMs, long TooFewMs)
+    {
+        public Shortage After(long ms) => new(WithoutWorkMs + ms, TooFewMs + ms);
     }
 
     private sealed record Entry(ReportedInstance Instance, Silence Silence)

@@ -21,9 +21,12 @@ internal static class ServiceMonitoring
                       from instance in service.Instances
                       select Of(service, 1, new("instance_id", instance.Id), new("state", Words.Of(instance.State))),
                 ["service", "space", "instance_id", "state"]),
+            Gauges("service.missing_instances", "{instance}", "Instances that a working service lacks of its declared least number.",
+                () => services().Select(service => Of(service, service.HasTooFew ? service.MinInstances - service.Working : 0)),
+                ["service", "space"]),
             Gauges("service.problem", null, "1 for each part of a reporting instance that has a problem, with its cause.",
                 () => from service in services()
-                      from instance in service.Instances
+                      from instance in service.Faulty
                       where instance.Reports
                       from problem in instance.Problems.DistinctBy(each => (each.Part.Kind, each.Part.Name))
                       select Of(
@@ -46,10 +49,11 @@ internal static class ServiceMonitoring
         var others = space == Space.Default ? services.FindAll(service => service.Id.Space != space) : [];
         var named = services.Where(service => service.Id.Space == space).Concat(withCauses ? others : []);
         var concerns = Concern.FirstFew(
-            named.SelectMany(service => ServiceWarnings.Of(service, withCauses), (service, text) =>
-                new Concern(text, View, IsSevere: service.State == ServiceState.Down)),
+            named.SelectMany(service => ServiceWarnings.Of(service, withCauses).Zip(
+                ServiceWarnings.Of(service, withCauses: true),
+                (text, detailed) => new Concern(text, View, IsSevere: service.State == ServiceState.Down) { Detailed = detailed })),
             more => new($"services have {PlainText.Count(more, "more problem", "more problems")}: see 'actorcluster service list'", View));
-        if (!withCauses && others.Exists(service => ServiceWarnings.Of(service, withCauses: false).Any()))
+        if (!withCauses && others.Exists(service => ServiceWarnings.Of(service, withCauses: false).Count > 0))
         {
             concerns.Add(new("a service of a named space has a problem: see 'actorcluster service list' as root", View));
         }

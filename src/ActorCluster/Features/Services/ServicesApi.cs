@@ -39,7 +39,8 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
     private static InstanceReply ReplyOf(KnownInstance instance, bool withCauses)
     {
         var report = instance.Report;
-        var parts = withCauses ? report.Parts : [.. report.Parts.Select(part => part with { Problem = null })];
+        var all = report.Parts.Concat(instance.WorstCircuits.Select(circuit => circuit.Part));
+        List<PartReport> parts = [.. all.Select(part => withCauses ? part : part with { Problem = null })];
         return new(instance.Id, Words.Of(instance.State), report.Build, report.Release, report.Defaults, parts, instance.AgeMs);
     }
 
@@ -57,7 +58,7 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
             select new ServiceReply(
                 service.Id.Name, service.Id.Space, Words.Of(service.State),
                 [.. service.Instances.Select(instance => ReplyOf(instance, withCauses))], [.. names.Select(name => $"{name}")],
-                [.. ServiceWarnings.Of(service, withCauses)]);
+                [.. ServiceWarnings.ForList(service, withCauses)]);
         await HttpReplies.WriteAsync(context, new ServiceList([.. replies]));
     }
 

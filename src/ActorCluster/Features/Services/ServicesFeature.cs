@@ -23,6 +23,8 @@ internal sealed class ServicesFeature : ServedFeature
         }
 
         var board = replica.Services.Add(new ServiceBoard());
+        replica.TableSharing.HasOtherWarning = table =>
+            board.All.Exists(service => service.Id.Space == (table.Space.Name ?? Space.Default) && service.Explains(table.Report.Name));
         new ServiceUpkeep(board, log, () => replica.Users.HasLeader, replica.UpkeepTime).Start(replica.Background);
         replica.PeerCalls.Answer(ReportsApi.Question, instance =>
         {

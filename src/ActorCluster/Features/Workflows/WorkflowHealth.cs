@@ -8,10 +8,12 @@ namespace ActorCluster.Workflows;
 /// each poll reads one more page of the running instances. Any thread may read; one thread polls.
 /// </summary>
 /// <param name="service">The node's workflows.</param>
+/// <param name="held">Is polled with the rest.</param>
 /// <param name="appliedIndex">The last entry in this node's state.</param>
 /// <param name="showsNames">Whether warnings, which need no login, may have the names of workflows and activities.</param>
 /// <param name="time">Paces the scan.</param>
-internal sealed class WorkflowHealth(WorkflowService service, Func<long> appliedIndex, Func<bool> showsNames, TimeProvider time)
+internal sealed class WorkflowHealth(
+    WorkflowService service, HeldCalls held, Func<long> appliedIndex, Func<bool> showsNames, TimeProvider time)
 {
     /// <summary>The pause after a page is this many times as long as its read, so that the scan takes 2% of a core.</summary>
     private const int PausePerRead = 50;
@@ -39,6 +41,8 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
 
     public WorkAges Ages => _ages;
 
+    public HeldCalls Held => held;
+
     public TimeSpan AgeOf(long sinceUnixMs) =>
         TimeSpan.FromMilliseconds(Math.Max(0, service.Time.GetUtcNow().ToUnixTimeMilliseconds() - sinceUnixMs));
 
@@ -60,6 +64,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         if (index != _agesIndex)
         {
             _ages = await service.AskAsync<WorkAges>(new WorkAgesQuery(), Consistency.Local, cancellation);
+            await held.ReadAsync(cancellation);
             _agesIndex = index;
         }
 
@@ -67,6 +72,8 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         {
             await ScanAsync(_scan.Next is null ? new(index, Next: null) : _scan);
         }
+
+        held.Publish();
     }
 
     public IEnumerable<Concern> Warnings()
@@ -111,7 +118,12 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
             yield return new($"workers have had no room for {queued} for over {QueueWarningAfter.Minutes} minutes: add workers", "workers");
         }
 
-        if (_retrying is > 0 and var retrying)
+        foreach (var warning in held.Warnings(showsNames()))
+        {
+            yield return warning;
+        }
+
+        if (_retrying - held.Retrying is > 0 and var retrying)
         {
             var failing = PlainText.Count(retrying, "workflow instance keeps", "workflow instances keep");
             yield return Listed($"{failing} retrying a step that fails", WaitProblem.Retrying);
@@ -160,6 +172,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         var page = await service.AskAsync<WorkflowPage>(FirstPage with { After = scan.Next }, Consistency.Local, CancellationToken.None);
         var pauseMs = Math.Min(PausePerRead * time.GetElapsedTime(began).TotalMilliseconds, LongestPause.TotalMilliseconds);
         _scanDueMs = time.NowMs + (long)pauseMs;
+        held.AddPage(page, isFirst: scan.Next is null);
         var deadlocked = page.Workflows.Count(each => each.Waits[0].Problem == WaitProblem.Deadlock);
         _scan = new(scan.Index, page.Next, scan.Retrying + page.Workflows.Count - deadlocked, scan.Deadlocked + deadlocked);
         _retrying = page.Next is null ? _scan.Retrying : Math.Max(_retrying, _scan.Retrying);

@@ -23,6 +23,9 @@ internal static class WorkflowMonitoring
         Gauges("workflow.activity.age", "s", "Time for which the oldest running attempt of an activity has run.",
             () => health.Ages.Running.Select(run => new Sample(health.AgeOf(run.SinceUnixMs).TotalSeconds, new Tag("name", run.Activity))),
             "name"),
+        Gauges("workflow.held_calls", "{call}", "Calls of an activity that wait behind open circuits, with the last error's type.",
+            () => health.Held.All.Select(each => new Sample(each.Waiting, new("name", each.Name), new("error", each.LastFailed.ErrorType))),
+            "name", "error"),
         Gauges("workflow.workers", "{worker}", "Workers that are connected to any node.",
             () => service.Counts is { } counts ? [new Sample(counts.Workers)] : []),
     ];

@@ -26,8 +26,10 @@ internal sealed class WorkflowsFeature : ServedFeature
                 Space = replica.Scope.Space,
                 IsBreakerClosed = replica.Breakers.IsClosed,
             });
+        var held = new HeldCalls(workflows, () => replica.ServiceBoard, () => replica.View.Member.LeaderRules is not null);
+        replica.Scope.OnStop(held.Stop);
         var health = replica.Services.Add(new WorkflowHealth(
-            workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
+            workflows, held, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
         var circuits = new DeclaredCircuits(workflows, replica.Breakers);

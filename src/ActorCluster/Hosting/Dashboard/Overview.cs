@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Health;
 
 namespace ActorCluster.Hosting.Dashboard;
@@ -66,7 +67,7 @@ internal sealed record Overview(
     private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => Concern.FirstFew(
         from report in reports
         from breaker in report.Breakers
-        where breaker.State != "closed"
+        where breaker.State == "isolated" || (breaker.State != "closed" && !DeclaredBreaker.IsName(breaker.Name))
         select new Concern($"Breaker {breaker.Name} at {report.Name} is {(breaker.State == "isolated" ? "isolated" : "open")}", "breakers"),
         more => new($"{PlainText.Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
 

@@ -20,12 +20,15 @@ internal sealed class PageOverview(
         var reports = await Task.WhenAll(members.Members.Select(
             async member => (await peers.AskAsync(member.Name, MemberReport.Question, default)).Value));
         var viewer = new Viewer(gate.GrantsOf(context));
+        var withCauses = !gate.HidesDetails(context);
         var shown = reports.OfType<MemberReport>()
-            .Select(report => gate.HidesDetails(context) ? report.WithoutReasons() : report)
-            .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee)] });
+            .Select(report => withCauses ? report : report.WithoutReasons())
+            .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee).Select(Shown)] });
         var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), clusterConcerns(viewer));
         var rollback = view.Member.Leader is null ? null : formats.Status.Describe();
         overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0, Rollback = rollback };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
+
+        Concern Shown(Concern concern) => concern.ShownWith(withCauses);
     }
 }

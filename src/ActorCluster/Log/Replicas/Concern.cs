@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorCluster.Replicas;
 
 /// <summary>Something that needs a person, and the address of the view in which to act.</summary>
@@ -7,6 +9,12 @@ internal sealed record Concern(string Text, string? View = null, bool IsSevere =
 
     /// <summary>A viewer must be able to <see cref="Viewer.MayRead"/> this name; null if any user may see the line.</summary>
     public string? Resource { get; init; }
+
+    /// <summary>The text with its cause, which can quote data; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Detailed { get; init; }
+
+    public Concern ShownWith(bool causes) => this with { Text = causes ? Detailed ?? Text : Text, Detailed = null };
 
     /// <summary>Replaces the end of a long list with one line that counts it.</summary>
     public static List<Concern> FirstFew(IEnumerable<Concern> concerns, Func<int, Concern> rest)

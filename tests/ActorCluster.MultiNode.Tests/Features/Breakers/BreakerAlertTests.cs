@@ -22,7 +22,7 @@ public sealed class BreakerAlertTests
         using var client = new ActorClusterClient(all);
         var open = await Eventually.GetAsync("the breaker is open", async () =>
             (await client.Breakers.ListAsync()).Breakers.FirstOrDefault(breaker => breaker.Reason is not null));
-        await using var prometheus = new Prometheus($"{cluster.Nodes.Single(node => $"{node.Name}" == open.Node).Http}");
+        await using var prometheus = Prometheus.ScrapingEachSecond($"{cluster.Nodes.Single(node => $"{node.Name}" == open.Node).Http}");
         await prometheus.WhenReadyAsync();
 
         Assert.Equal($"{open.Node} does not call bank. Its last error: {open.Reason}", await prometheus.WhenPendingAsync("ServiceDown"));

@@ -38,6 +38,7 @@ internal sealed record InstanceFault(
         },
         new("with a database that hangs", NoDatabase, Do(instance => instance.DatabaseLink.LoseAll()), Do(MendLinkToDatabase))
         {
+            AlertCause = "database",
             Continued = ContinuedWork.None,
             LeavesTransactionOpen = true,
         },
@@ -59,7 +60,7 @@ internal sealed record InstanceFault(
     /// <summary>A part of the error, which only an administrator sees.</summary>
     public string? Detail { get; private init; }
 
-    /// <summary>The cause that Prometheus must name; null if the test waits for no alert.</summary>
+    /// <summary>The cause that Prometheus must name; null for a silent instance.</summary>
     public string? AlertCause { get; private init; }
 
     /// <summary>Whether the instance can still finish the payments that it holds. Otherwise the other one must take them over.</summary>

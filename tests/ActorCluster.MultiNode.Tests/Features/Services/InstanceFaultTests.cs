@@ -5,11 +5,12 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.MultiNode.Tests.Services;
 
-/// <summary>Two processes of the template's service, with its defaults, under the faults of <see cref="InstanceFault"/>.</summary>
+/// <summary>Two processes of the template's service, under each <see cref="InstanceFault"/> and a bank's faults.</summary>
 [Long]
 public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper output) : IClassFixture<ShopDeployment>, IDisposable
 {
     private const string ProblemAlert = "InstanceHasProblem";
+    private const string SilenceAlert = "InstanceSilent";
     private const string DownAlert = "NoWorkingInstance";
     private const int OrdersPerBurst = 8;
 
@@ -17,6 +18,8 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
 
     private readonly string _prefix = $"{Guid.NewGuid():N}";
     private readonly List<string> _orders = [];
+
+    private static TimeSpan Alerted => Prometheus.Promised;
 
     public static TheoryData<string> Faults => [.. InstanceFault.All.Select(fault => fault.Name)];
 
@@ -40,8 +43,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
             await victim.ReleasePaymentsAsync();
         }
 
-        await TimeAsync("the warnings end", Stopwatch.StartNew(), WhenRecoveredAsync(victim));
-        await shop.Prometheus.WhenEndedAsync(ProblemAlert);
+        await WhenRecoveredAsync();
 
         // The results of the payments that the instance held come late, and must change nothing.
         await Eventually.HoldsAsync("the bank has responded", async () => await victim.ListHeldPaymentsAsync() is []);
@@ -49,6 +51,49 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         await WhenPaidAsync(victim, [.. _orders]);
         await Assert.AllAsync(_orders, async order => Assert.Equal(
             ["OrderPlaced", "OrderPaid"], await shop.Root.Streams.ReadAsync("orders", order).Select(each => each.Type).ToListAsync()));
+    }
+
+    [TheoryNeeding("postgres", "pgbouncer", "prometheus")]
+    [InlineData(BankState.Down, "System.Net.Http.HttpRequestException", "503 from the bank")]
+    [InlineData(BankState.Hanging, "System.TimeoutException", "gave no result within 10000 ms")]
+    public async Task One_warning_counts_the_payments_that_wait_for_the_bank_until_it_is_back(BankState fault, string type, string error)
+    {
+        const string Held = "24 calls of activity 'Charge' wait behind open circuits; the last error: ";
+        await shop.WhenHealthyAsync();
+        await Task.WhenAll(shop.Instances.Select(instance => instance.SetBankAsync(fault)));
+        try
+        {
+            var clock = Stopwatch.StartNew();
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => PlaceAsync(shop.Instances[0], "waiting")));
+            var alert = shop.Prometheus.WhenFiringAsync("CallsHeld");
+            await Task.WhenAll(
+                TimeAsync("the warning", clock, shop.WhenWarnedAsync($"^{Held}{type}$")), TimeAsync("the alert", clock, alert, Alerted));
+
+            Assert.EndsWith($"calls of Charge wait behind open circuits. The last error: {type}", await alert);
+            Assert.Contains(error, Assert.Single(await shop.ReadOverviewAsync()));
+            var service = Assert.Single(await shop.Root.ListServicesAsync());
+            Assert.Equal("degraded", service.State);
+            Assert.Contains(error, Assert.Single(service.Warnings));
+        }
+        finally
+        {
+            await Task.WhenAll(shop.Instances.Select(instance => instance.SetBankAsync(BankState.Up)));
+        }
+
+        await WhenRecoveredAsync();
+        await WhenPaidAsync(shop.Instances[0], [.. _orders]);
+    }
+
+    [FactNeeding("postgres", "pgbouncer", "prometheus")]
+    public async Task A_service_with_fewer_instances_than_it_has_declared_alerts_until_one_starts()
+    {
+        await shop.WhenHealthyAsync();
+        await shop.Instances[1].KillAsync();
+
+        await TimeAsync("the alert", Stopwatch.StartNew(), shop.Prometheus.WhenFiringAsync("TooFewInstances"), Alerted);
+        await shop.WhenWarnedAsync($"^instance {shop.Instances[1].Id} .* is silent.* has 1 working instance, and needs 2$");
+
+        await WhenRecoveredAsync();
     }
 
     [FactNeeding("postgres", "pgbouncer", "prometheus")]
@@ -67,7 +112,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         var sinceRestart = Stopwatch.StartNew();
         await TimeAsync("the warning after the restart", sinceRestart, shop.WhenWarnedAsync(Down));
         var alert = shop.Prometheus.WhenFiringAsync(DownAlert);
-        await TimeAsync("the alert after the restart", sinceRestart, alert);
+        await TimeAsync("the alert after the restart", sinceRestart, alert, Alerted);
         Assert.Contains("Service orders has no working instance", await alert);
 
         var password = Path.Combine(shop.Node.Folder, "password");
@@ -121,15 +166,14 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         await (fault.LeavesTransactionOpen ? WhenIdleInTransactionAsync(victim) : Task.CompletedTask);
         await (fault.KeepsPayments ? victim.ReleasePaymentsAsync() : Task.CompletedTask);
         await PlaceAsync(other, "during");
+        var alert = fault.AlertCause is { } cause
+            ? shop.Prometheus.WhenFiringAsync(ProblemAlert, saying: $"Instance {victim.Id} has a problem ({cause})")
+            : shop.Prometheus.WhenFiringAsync(SilenceAlert, saying: $"Instance {victim.Id} of orders is silent");
         await Task.WhenAll(
+            TimeAsync("the alert", clock, alert, Alerted),
             TimeAsync("the warning", clock, shop.WhenWarnedAsync($"instance {victim.Id} of service 'orders' {fault.Warning}")),
             WhenContinuedAsync(fault.Continued, other, held, clock));
-        if (fault.AlertCause is { } cause)
-        {
-            var alert = shop.Prometheus.WhenFiringAsync(ProblemAlert);
-            await TimeAsync("the alert", clock, alert);
-            Assert.Contains($"Instance {victim.Id} has a problem ({cause})", await alert);
-        }
+        output.WriteLine($"the overview: {string.Join(" | ", await shop.ReadOverviewAsync())}");
 
         var service = Assert.Single(await shop.Root.ListServicesAsync());
         Assert.Contains(service.Instances, instance => instance.Id == other.Id && instance.State is "working" or "degraded");
@@ -153,22 +197,12 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         }
     }
 
-    /// <summary>Held payments that time out can open the instance's circuit, which only a later call closes.</summary>
-    private async Task WhenRecoveredAsync(ShopInstance victim)
+    /// <summary>A circuit may stay open, because no call comes to probe it.</summary>
+    private async Task WhenRecoveredAsync()
     {
-        await Eventually.GetAsync("probes close the circuits", ProbeAsync, everyMs: 1000);
-        await shop.WhenHealthyAsync();
-
-        async Task<string?> ProbeAsync()
-        {
-            if (!(await shop.ReadWarningsAsync()).Any(warning => warning.StartsWith("the breaker of activity:", StringComparison.Ordinal)))
-            {
-                return "closed";
-            }
-
-            await PlaceAsync(shop.Instances.Single(instance => instance != victim), "probe");
-            return null;
-        }
+        var clock = Stopwatch.StartNew();
+        await TimeAsync("the warnings end", clock, shop.WhenHealthyAsync(), Alerted);
+        await TimeAsync("the alerts end", clock, shop.Prometheus.WhenEndedAsync(), Alerted);
     }
 
     /// <summary>Shows that the fault has left row locks behind, which would block a takeover.</summary>
@@ -189,11 +223,11 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         return orders;
     }
 
-    private async Task TimeAsync(string what, Stopwatch clock, Task awaited)
+    private async Task TimeAsync(string what, Stopwatch clock, Task awaited, TimeSpan? limit = null)
     {
         await awaited;
         var elapsed = clock.Elapsed;
         output.WriteLine($"after {elapsed.TotalSeconds:0.0} s: {what}");
-        Assert.True(elapsed < Promised, $"{what} took {elapsed.TotalSeconds:0} s");
+        Assert.True(elapsed < (limit ?? Promised), $"{what} took {elapsed.TotalSeconds:0} s");
     }
 }

@@ -58,6 +58,8 @@ public sealed class OwnedNamesTests : ServiceHosts
 
         var refused = await WaitForServiceAsync("old", service => service.Instances is [{ Parts: [{ Cause: "name" }, { Cause: "name" }] }]);
         Assert.Contains(refused.Warnings, warning => warning.Contains("belongs to service 'new'"));
+        await WaitForServiceAsync("old", service => service.State == "working");
+        Assert.DoesNotContain(Node.Node.Replica.Status().Warnings, warning => warning.Contains("service 'old'"));
         Assert.Equal(HealthStatus.Degraded, (await HealthOfAsync(old, WorkflowServices.HealthCheck)).Status);
         await Cluster.Topics.PublishAsync("placed", [.. Enumerable.Range(1, 20).Select(key => NewEvent.Of("Placed", $"{key}", key))]);
         await Eventually.HoldsAsync("all events are handled", () => _handled.Count == 20);

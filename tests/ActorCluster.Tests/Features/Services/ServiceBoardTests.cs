@@ -60,7 +60,9 @@ public sealed class ServiceBoardTests
             Report("a", WithoutDatabase with { Cause = cause });
         }
 
-        Assert.Equal(isDown, Warnings.Contains(Down));
+        var warning = Assert.Single(Warnings);
+        Assert.Equal(isDown, warning.EndsWith("; service 'orders' has no working instance", StringComparison.Ordinal));
+        Assert.DoesNotContain("start one", warning);
     }
 
     [Fact]
@@ -77,7 +79,54 @@ public sealed class ServiceBoardTests
 
         _board.Pass(ServiceBoard.KeptForMs);
         Assert.Equal(["b"], _board.InstancesOf(Orders).Select(each => each.Id));
-        Assert.Equal(2, Warnings.Count);
+        Assert.Matches($"^instance b of service 'orders' is silent.*; {Down}$", Assert.Single(Warnings));
+    }
+
+    [Fact]
+    public void Instances_with_one_fault_share_a_warning_which_also_explains_their_table()
+    {
+        Report("a", WithoutDatabase);
+        Report("b", WithoutDatabase with { Problem = "host db2 refuses" });
+        Report("c", new PartReport("worker", "workflows", "permission"));
+        Report("stalled", WithoutDatabase with { Cause = "work" });
+
+        Assert.Equal(
+            [
+                "instances a, b of service 'orders' are failing: their table 'Orders' cannot use its database",
+                "instance c of service 'orders' is failing: its worker 'workflows' lacks a permission",
+            ],
+            WarningsOf(withCauses: false));
+        Assert.True(_board.All.Single().Explains("Orders"));
+        Assert.False(_board.All.Single().Explains("Bills"));
+    }
+
+    [Fact]
+    public void Fewer_instances_than_declared_are_a_warning_until_enough_work_again()
+    {
+        Run(seconds: 2, "a", "b", "c");
+        Run(seconds: 3600, "a");
+        Assert.Equal(["service 'orders' has 1 working instance, and needs 2"], Warnings);
+
+        Run(seconds: 2, "d", "a");
+        Assert.Empty(Warnings);
+
+        Run(seconds: 60, "a");
+        Assert.Matches("^instance d of service 'orders' is silent.* and needs 2$", Assert.Single(Warnings));
+    }
+
+    [Fact]
+    public void Neither_a_graceful_scale_in_nor_a_quick_restart_is_a_warning()
+    {
+        Run(seconds: 60, "a", "b", "c");
+        Stop("c");
+        Run(seconds: 60, "a", "b");
+        Assert.Empty(Warnings);
+
+        Stop("b");
+        Run(seconds: 12, "a");
+        Assert.Empty(Warnings);
+
+        void Stop(string id) => _board.Add(new(Orders, id, new("stopped", "1", "0.11.0", "0.11", [])));
     }
 
     [Fact]
@@ -151,6 +200,16 @@ public sealed class ServiceBoardTests
 
     private List<string> WarningsOf(bool withCauses) =>
         ServiceMonitoring.Concerns("default", _board.All, withCauses).ConvertAll(each => each.Text);
+
+    /// <summary>The instances declare that two should work.</summary>
+    private void Run(int seconds, params string[] instances)
+    {
+        for (var second = 0; second < seconds; second += 2)
+        {
+            _board.Pass(2000);
+            Array.ForEach(instances, id => _board.Add(new(Orders, id, new("running", "1", "0.11.0", "0.11", [], 30_000, MinInstances: 2))));
+        }
+    }
 
     private void Report(string id, params PartReport[] parts) =>
         _board.Add(new(Orders, id, new("running", "1", "0.10.0", "0.10", parts, SilenceTimeoutMs: 30_000)));

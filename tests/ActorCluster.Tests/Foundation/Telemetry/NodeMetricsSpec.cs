@@ -135,6 +135,7 @@ public sealed partial class NodeMetricsSpec
             "actorcluster_table_check_progress", "actorcluster_table_lag", "actorcluster_table_parked_streams",
             "actorcluster_table_report_age_seconds", "actorcluster_table_state",
             "actorcluster_service_instance_state", "actorcluster_service_problem", "actorcluster_service_state",
+            "actorcluster_service_missing_instances", "actorcluster_workflow_held_calls",
         ];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 

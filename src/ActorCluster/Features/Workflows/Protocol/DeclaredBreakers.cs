@@ -23,7 +23,7 @@ internal static class DeclaredBreakers
             [
                 .. from each in declared ?? []
                    let rule = each.Value
-                   let name = $"activity:{(space is null ? "" : space + ":")}{each.Key}@{instance}"
+                   let name = DeclaredBreaker.NameOf(space, each.Key, instance)
                    select new DeclaredBreaker(each.Key, name, rule.TimeoutMs, rule.MaxFailures, rule.ResetAfterMs, rule.MaxResetAfterMs),
             ];
         }

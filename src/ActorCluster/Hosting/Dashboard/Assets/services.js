@@ -8,13 +8,17 @@ import { badge, code, empty, folded, heading, table } from './parts.js';
 
 const tones = { working: 'good', degraded: 'warn', stopping: 'busy', failing: 'bad', silent: 'bad', down: 'bad' };
 
-const mildCauses = { check: 'busy', work: 'warn' };
+const mildCauses = { check: 'busy', open: 'busy', work: 'warn' };
 
 const stateBadge = state => badge(state, tones[state] ?? 'plain');
 
 const isAbsent = instance => instance.state === 'silent' || instance.state === 'gone';
 
-function partBadge({ cause }) {
+function partBadge({ cause, isTakenOver }) {
+  if (isTakenOver) {
+    return badge('taken over', 'plain');
+  }
+
   if (!cause) {
     return badge('ok', 'good');
   }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using Xunit;
 using Xunit.Sdk;
 
@@ -65,15 +66,24 @@ public sealed class ShopDeployment : IAsyncLifetime
     /// <summary>The warnings that <c>actorcluster status</c> prints.</summary>
     internal async Task<IReadOnlyList<string>> ReadWarningsAsync() => (await Root.Members.GetStatusAsync()).Single().Warnings;
 
+    /// <summary>The lines of the dashboard's overview, as root sees them.</summary>
+    internal async Task<List<string>> ReadOverviewAsync() =>
+    [
+        .. (await Root.Calls.GetAsync("/ui/api/overview", default)).GetProperty("concerns").EnumerateArray()
+            .Select(each => $"{each.GetProperty("text")}"),
+    ];
+
+    /// <summary>Waits until this is the node's only warning.</summary>
     internal Task WhenWarnedAsync(string pattern) =>
-        WaitForWarningsAsync($"the node warns: {pattern}", warnings => warnings.Any(each => Regex.IsMatch(each, pattern)));
+        WaitForWarningsAsync($"the node warns only: {pattern}", warnings => warnings is [var only] && Regex.IsMatch(only, pattern));
 
     private async Task WaitForWarningsAsync(string what, Func<IReadOnlyList<string>, bool> holds)
     {
         IReadOnlyList<string> last = [];
         try
         {
-            await Eventually.GetAsync(what, async () => holds(last = await ReadWarningsAsync()) ? last : null, everyMs: 200);
+            await Eventually.GetAsync(
+                what, async () => holds(last = await ReadWarningsAsync()) ? last : null, everyMs: 200, Prometheus.Promised);
         }
         catch (XunitException late)
         {
@@ -89,7 +99,7 @@ public sealed class ShopDeployment : IAsyncLifetime
         Database = _postgres.NewDatabase();
         var pooler = Own(new PgBouncer(Database));
         Node = Own(await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4"));
-        Prometheus = Own(new Prometheus(Node.Http));
+        Prometheus = Own(Prometheus.AsInProduction(Node.Http));
         Root = Own(new ActorClusterClient(new ActorClusterClientOptions
         {
             Endpoints = Node.Client,

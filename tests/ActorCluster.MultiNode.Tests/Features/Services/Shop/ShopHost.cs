@@ -7,12 +7,20 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OrderDb = Template::OrderDb;
 using OrderService = Template::OrderService;
 
 namespace ActorCluster.MultiNode.Tests.Services.Shop;
+
+public enum BankState
+{
+    Up,
+    Down,
+    Hanging,
+}
 
 /// <summary>
 /// The project template's service as a process, with its own registration and defaults. It uses a cluster and PostgreSQL, and a bank that
@@ -29,6 +37,7 @@ internal static class ShopHost
         builder.Logging.AddSimpleConsole(lines => lines.TimestampFormat = "HH:mm:ss.fff ")
             .AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None)
             .AddFilter("Microsoft.DurableTask", LogLevel.Warning);
+        builder.Configuration.AddInMemoryCollection([new("ActorClusterService:MinInstances", "2")]);
         var bank = new SlowBank();
         var services = builder.Services.AddRoutingCore().AddActorClusterClient(cluster);
         Template::Registration.AddOrders(services, connectionString: "");
@@ -41,6 +50,7 @@ internal static class ShopHost
         app.MapGet("/paid", ListPaidAsync);
         app.MapPost("/bank/hold/{prefix}", bank.Hold);
         app.MapPost("/bank/release", bank.Release);
+        app.MapPost("/bank/state/{state}", (BankState state) => bank.State = state);
         app.MapGet("/bank/held", () => bank.Held);
         await app.StartAsync();
         await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
@@ -65,6 +75,8 @@ internal static class ShopHost
 
         public ICollection<string> Held => _held.Keys;
 
+        public BankState State { get; set; }
+
         /// <summary>From now on, the charges of orders with this prefix wait.</summary>
         public void Hold(string prefix) => _delay = new(prefix, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
@@ -72,6 +84,12 @@ internal static class ShopHost
 
         public override async Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
+            if (State == BankState.Down)
+            {
+                throw new HttpRequestException("503 from the bank");
+            }
+
+            await Task.Delay(State == BankState.Hanging ? Timeout.Infinite : 0, stop);
             if (_delay is { } delay && idempotencyKey.StartsWith(delay.Prefix, StringComparison.Ordinal))
             {
                 _held[idempotencyKey] = total;

@@ -74,6 +74,8 @@ internal sealed partial class ShopInstance(string name, string node, string pool
 
     public Task HoldPaymentsAsync(string prefix) => PostAsync($"bank/hold/{prefix}");
 
+    public Task SetBankAsync(BankState state) => PostAsync($"bank/state/{state}");
+
     public Task ReleasePaymentsAsync() => PostAsync("bank/release");
 
     /// <returns>The orders whose activities wait for the bank.</returns>
