@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -12,10 +13,16 @@ namespace ActorCluster.Client.Hosting.Services;
 /// stop       the web server finishes its requests; then handlers and the worker stop; then tables and the outbox
 /// stopped    an embedded node stops
 /// </code>
+/// The host has one timeout for all that, and a request that hangs uses it up. So with the defaults of 0.11, handlers and the worker wait
+/// for the requests only for a grace, and the later stages get that time back. With a grace of 5 s and a host's timeout of 30 s:
+/// <code>
+/// 0 s: a request hangs    5 s: handlers and the worker drain    30 s: the host ends the request, and tables stop    35 s: the end
+/// </code>
 /// </summary>
 internal sealed class Handover(IServiceProvider services)
 {
-    private readonly bool _stopsAfterRequests = NewDefaults.Of(services).StopsAfterRequests;
+    private readonly NewDefaults _defaults = NewDefaults.Of(services);
+    private readonly TaskCompletionSource _requestsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Task? _running;
 
@@ -40,22 +47,45 @@ internal sealed class Handover(IServiceProvider services)
     public Task StoppingAsync(IHostedWork work, CancellationToken hostTimeout) =>
         IsLate(work) ? Task.CompletedTask : work.HandOverAsync(hostTimeout);
 
+    /// <summary>The web server is about to finish its requests.</summary>
+    public void BeginGrace(TimeSpan grace, CancellationToken hostTimeout)
+    {
+        if (_defaults.LimitsWaitForRequests)
+        {
+            lock (_gate)
+            {
+                _running ??= Task.Run(() => RunAfterGraceAsync(grace, hostTimeout), CancellationToken.None);
+            }
+        }
+    }
+
     /// <summary>The first call stops all remaining work, and each call waits for that.</summary>
     public Task StopAsync(CancellationToken hostTimeout)
     {
+        _requestsEnded.TrySetResult();
         lock (_gate)
         {
             return _running ??= Task.Run(() => RunAsync(hostTimeout), CancellationToken.None);
         }
     }
 
-    private bool IsLate(IHostedWork work) => _stopsAfterRequests || work.IsAwaited;
+    private bool IsLate(IHostedWork work) => _defaults.StopsAfterRequests || work.IsAwaited;
 
-    private async Task RunAsync(CancellationToken hostTimeout)
+    private async Task RunAfterGraceAsync(TimeSpan grace, CancellationToken hostTimeout)
     {
-        foreach (var stage in services.GetServices<IHostedWork>().Where(IsLate).GroupBy(work => work.IsAwaited).OrderBy(each => each.Key))
-        {
-            await Task.WhenAll(stage.Select(work => work.HandOverAsync(hostTimeout))).ConfigureAwait(false);
-        }
+        var began = Stopwatch.GetTimestamp();
+        await _requestsEnded.Task.WaitAsync(grace, hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var waited = Stopwatch.GetElapsedTime(began);
+        using var timeout = new CancellationTokenSource();
+        using var extension = hostTimeout.Register(() => timeout.CancelAfter(waited));
+        await RunAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(CancellationToken timeout)
+    {
+        var stages = services.GetServices<IHostedWork>().Where(IsLate).ToLookup(work => work.IsAwaited);
+        await Task.WhenAll(stages[false].Select(work => work.HandOverAsync(timeout))).ConfigureAwait(false);
+        await _requestsEnded.Task.ConfigureAwait(false);
+        await Task.WhenAll(stages[true].Select(work => work.HandOverAsync(timeout))).ConfigureAwait(false);
     }
 }

@@ -26,6 +26,9 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>Handlers, the worker and tables stop after the web server has finished its requests, instead of before.</summary>
     public bool StopsAfterRequests => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>Handlers and the worker wait only a short time for the last requests, and that time does not shorten their own.</summary>
+    public bool LimitsWaitForRequests => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>The client refuses to change an aggregate without a decision, and to put a declared event into another topic.</summary>
     public bool RefusesUncheckedAppends => Release >= ReleaseDefaults.V0_10;
 

@@ -51,6 +51,7 @@ internal sealed class ServiceInstance(
         reporter.BeginStop();
         await Task.Delay(wasReady ? identity.Options.UnreadyDelay : TimeSpan.Zero, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        handover.BeginGrace(identity.Options.RequestGrace, cancellationToken);
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)

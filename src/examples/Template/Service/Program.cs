@@ -36,8 +36,7 @@ app.MapDelete("/orders/{id}", async (string id, OrderService orders) => await or
     { Status: "canceled" } => Results.Text("canceled"),
     var order => Results.Conflict($"order {id} is {order.Status}"),
 });
-app.MapGet("/orders/{id}/changes", (string id, OrderService orders, CancellationToken stop) =>
-    TypedResults.ServerSentEvents(orders.WatchAsync(id, stop)));
+app.MapGet("/orders/{id}/changes", OrderChanges.FollowAsync);
 app.MapGet("/orders", async (OrderService orders, CancellationToken stop, uint minTotal = 0, string after = "") =>
     IsId(after) ? Results.Ok(await orders.ListAsync(minTotal, after, stop)) : Results.BadRequest("'after' is no order's ID"));
 app.MapHealthChecks("/health");
