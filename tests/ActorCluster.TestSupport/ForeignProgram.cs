@@ -72,7 +72,7 @@ public static class ForeignProgram
         {
             "sh" or "cat" or "env" or "mkfifo" => "unix",
             "ss" => "ip",
-            "umount" or "cp" => "mount",
+            "umount" or "cp" or "unshare" => "mount",
             "node" => Declared.Value?.FirstOrDefault(NodeModules.Contains) ?? NodeModules[0],
             "initdb" or "psql" or "runuser" => "postgres",
             _ => program,
