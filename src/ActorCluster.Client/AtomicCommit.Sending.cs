@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -10,6 +11,11 @@ namespace ActorCluster.Client;
 /// <content>What a client, a consumer or a worker does with a commit when it sends it.</content>
 public sealed partial class AtomicCommit
 {
+    private List<DeclaredValue>? _declared;
+
+    /// <summary>Notes the value of a typed start or signal, for <see cref="RequireChecked"/>.</summary>
+    internal void Declare(DeclaredValue value) => (_declared ??= []).Add(value);
+
     /// <summary>The headers that the commit gets when it is sent; null for none.</summary>
     /// <param name="calls">The client that sends it.</param>
     /// <param name="cause">The headers of the event that it acknowledges; null for none.</param>
@@ -42,11 +48,12 @@ public sealed partial class AtomicCommit
     /// <exception cref="InvalidOperationException">The client refuses unchecked appends, and the commit has one.</exception>
     internal void RequireChecked(ClusterCalls calls)
     {
-        var guard = AppendGuard.Of(calls);
-        guard.Check(_batches);
+        _declared?.ForEach(value => calls.State.Get<DeclaredTypes>().Check(value, calls.Values));
+        _checksOfIds?.Invoke(calls);
+        AppendGuard.Check(calls, _batches);
         if (_loadedTwice is var (topic, key))
         {
-            guard.RefuseSecondLoad(topic, key);
+            AppendGuard.Of(calls).RefuseSecondLoad(topic, key);
         }
     }
 
@@ -64,16 +71,19 @@ public sealed partial class AtomicCommit
         }
     }
 
-    /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
-    internal Bytes? DescribeConditions(ValueSerializer values)
+    /// <summary>Waits for the call that sends the commit.</summary>
+    internal async Task<DecisionAttempt> OutcomeOfSendingAsync(Task sending, ValueSerializer values)
     {
-        var whole = ToRequest(values);
-        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } }
-            .ToByteArray();
-        var expected = _batches
-            .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
-            .Where(number => number >= 0).ToList();
-        return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
+        try
+        {
+            await sending.ConfigureAwait(false);
+            return DecisionAttempt.Done;
+        }
+        catch (ActorClusterException failure)
+        {
+            var isUnnamed = failure is { Code: ErrorCodes.Conflict, Condition: null };
+            return DecisionAttempt.Of(failure) with { Condition = isUnnamed ? AllConditions(values) : failure.Condition };
+        }
     }
 
     internal P.CommitRequest ToRequest(ValueSerializer values, AddedHeaders? headers = null)
@@ -82,5 +92,23 @@ public sealed partial class AtomicCommit
         _items.ForEach(add => add(request, values));
         headers?.AddTo(request);
         return request;
+    }
+
+    /// <summary>A conflict that names no condition, such as a workflow's taken ID, can hide a lost race.</summary>
+    /// <returns>Null if the commit expects nothing of keys, streams and topics.</returns>
+    private FailedCondition? AllConditions(ValueSerializer values)
+    {
+        var whole = ToRequest(values);
+        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } };
+        foreach (var batch in whole.Publish.Where(batch => batch.HasExpectedLastOffset || batch.ExpectedVersions.Any(Expects)))
+        {
+            batch.Events.Clear();
+            batch.Traceparent = batch.Tracestate = "";
+            conditions.Publish.Add(batch);
+        }
+
+        return conditions.CalculateSize() == 0 ? null : FailedCondition.Unnamed(conditions.ToByteString().ToBase64());
+
+        static bool Expects(Wire.Topics.ExpectedVersion stream) => stream.Version >= 0;
     }
 }

@@ -4,11 +4,20 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Instances;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Limits;
 using ActorCluster.Workflows.Replay;
+using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
+using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -58,11 +67,10 @@ public static class WorkflowServices
         }
 
         WorkerTasks.AddTo(services);
-        services.TryAddSingleton<RunningTurns>();
+        services.TryAddSingleton<WorkerValues>();
         services.TryAddSingleton<FailureLog>();
         services.TryAddSingleton<ResponseReview>();
         services.TryAddSingleton<HeldWork>();
-        services.TryAddSingleton<ItemDefaults>();
         services.TryAddSingleton<WorkerConnection>();
         services.TryAddSingleton<WorkReporter>();
         if (Handover.TryAdd<OwnWorker>(services))
@@ -78,19 +86,15 @@ public static class WorkflowServices
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel, HeldWork, WorkerConnection, IServiceProvider>((options, channel, work, connection, host) =>
-                options.CallInvoker = InvokerOf(host, worker.Name, channel, work, connection));
-        services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).PostConfigure<ClusterChannel, ILoggerFactory>(
-            (options, channel, logs) => HeaderInterceptor.PutSecond(options.Interceptors, channel, logs));
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
-            .PostConfigure<ClusterChannel>((options, channel) => EarlierActivities.PutFirst(options.Interceptors, channel));
+                options.CallInvoker = InvokerOf(host, worker.Name, channel, work, connection))
+            .Validate<IServiceProvider, HeldWork>(PutTicketsFirst);
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(
             worker.Name, options => options.Capabilities.Add(Microsoft.DurableTask.Protobuf.WorkerCapability.LargePayloads));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
-            .Validate(ScopeTags.WrapConverter);
+            .Validate(PutStepsFirst);
         return worker;
     }
 
@@ -165,7 +169,8 @@ public static class WorkflowServices
 
     /// <summary>
     /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
-    /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception.
+    /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception. It also counts as a
+    /// refusal, as with <c>AddRefusal</c>.
     /// </summary>
     /// <typeparam name="TException">The exception's class, or a base class.</typeparam>
     /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
@@ -174,6 +179,7 @@ public static class WorkflowServices
     {
         ArgumentNullException.ThrowIfNull(worker);
         worker.Services.Configure<OrdinaryOutcomes>(outcomes => outcomes.Types.Add(typeof(TException)));
+        worker.Services.AddSingleton(new DeclaredRefusal(typeof(TException), Status: null));
         return worker;
     }
 
@@ -183,6 +189,11 @@ public static class WorkflowServices
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
         services.TryAddSingleton<ClusterChannel>();
+        services.TryAddSingleton(host => new DeclaredTypes
+        {
+            Refuses = NewDefaults.Of(host).RefusesLossyTypedValues,
+            Log = host.GetService<ILoggerFactory>()?.CreateLogger(FailureLog.Category),
+        });
         services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();
         client.BuildTarget = typeof(ScopedTaskClient);
@@ -197,14 +208,37 @@ public static class WorkflowServices
         IServiceProvider services, string worker, ClusterChannel channel, HeldWork work, WorkerConnection connection)
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        var turns = services.GetRequiredService<RunningTurns>();
-        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), turns, stopping)
+        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), stopping)
         {
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
             Connection = connection,
             Review = services.GetRequiredService<ResponseReview>(),
-            Defaults = services.GetRequiredService<ItemDefaults>(),
         });
+    }
+
+    /// <summary>
+    /// This and <see cref="PutStepsFirst"/> run as the options' validation, which alone follows every <c>PostConfigure</c> of the
+    /// application. Both always return true.
+    /// </summary>
+    internal static bool PutTicketsFirst(GrpcDurableTaskWorkerOptions options, IServiceProvider services, HeldWork work)
+    {
+        if (options.Interceptors is [TicketInterceptor, ..])
+        {
+            options.Interceptors.RemoveAt(0);
+        }
+
+        var headers = services.GetRequiredService<ClusterChannel>().Calls is { } calls ? EventHeaders.Of(calls) : null;
+        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>())
+        {
+            IssuesTickets = services.GetRequiredService<WorkerTasks>().AreWrapped,
+        });
+        return true;
+    }
+
+    private static bool PutStepsFirst(DurableTaskWorkerOptions options)
+    {
+        options.DataConverter = options.DataConverter as StepConverter ?? new StepConverter(options.DataConverter);
+        return true;
     }
 
     /// <summary>

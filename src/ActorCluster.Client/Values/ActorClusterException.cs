@@ -7,6 +7,12 @@ public class ActorClusterException(string code, string message) : Exception(mess
 {
     /// <summary>A stable word that says what kind of failure it is, one of <see cref="ErrorCodes"/>. Later releases may have more.</summary>
     public string Code { get; } = code;
+
+    /// <summary>The condition of a conflict; null if the node has named none.</summary>
+    internal Values.FailedCondition? Condition { get; init; }
+
+    /// <summary>Whether an earlier attempt at the same call may have been applied.</summary>
+    internal bool FollowsLostResponse { get; init; }
 }
 
 /// <summary>
@@ -33,7 +39,7 @@ public static class ErrorCodes
     /// <summary>It exists already, or has changed meanwhile.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>A decision in a workflow has thrown an exception. Nothing was done.</summary>
+    /// <summary>A decision has refused, in a workflow or in a web request. Nothing was done.</summary>
     public const string Refused = "refused";
 
     /// <summary>The revision is gone.</summary>

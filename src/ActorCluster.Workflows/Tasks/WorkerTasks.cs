@@ -1,4 +1,9 @@
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,12 +16,39 @@ namespace ActorCluster.Workflows.Tasks;
 /// The SDK has no middleware, and its registry cannot replace an entry. So its worker is built from a second registry, which has the
 /// application's names and versions with our runners around their code. Filters and options still see the application's own registry.
 /// </summary>
-internal sealed class WorkerTasks(IServiceProvider host)
+internal sealed class WorkerTasks
 {
+    private const string Advice = "A name has several versions, so the callback of AddWorkflows runs again, and it has not added the same "
+        + "tasks. Let it read from a list, and not from a source that one run uses up";
+
     /// <summary><c>AddWorkflows</c> uses the SDK's default worker.</summary>
     private static readonly string Worker = Options.DefaultName;
 
-    private DurableTaskRegistry Wrapped => LazyInitializer.EnsureInitialized(ref field, Wrap);
+    private readonly IServiceProvider _host;
+    private readonly DurableTaskRegistry _own;
+    private readonly RegisteredTasks? _tasks;
+
+    /// <exception cref="InvalidOperationException">A host with the new defaults has versions that cannot be told apart.</exception>
+    public WorkerTasks(IServiceProvider host, IOptionsMonitor<DurableTaskRegistry> registries, FailureLog log)
+    {
+        _host = host;
+        _own = registries.Get(Worker);
+        _tasks = new TaskVersions(_own, host, Worker).List();
+        if (AreWrapped)
+        {
+            return;
+        }
+
+        if (NewDefaults.Of(host).RequiresRepeatableRegistration)
+        {
+            throw new InvalidOperationException(Advice);
+        }
+
+        log.RunsAsPlainSdk(Advice);
+    }
+
+    /// <summary>False if the SDK runs the application's own registry. No runner would redeem a ticket then.</summary>
+    public bool AreWrapped => _tasks is not null;
 
     /// <summary>Makes the hosted service that the SDK has registered build its worker with <see cref="ProvideTo"/>.</summary>
     public static void AddTo(IServiceCollection services)
@@ -36,38 +68,38 @@ internal sealed class WorkerTasks(IServiceProvider host)
 
         foreach (var hosted in ofSdk)
         {
-            services[services.IndexOf(hosted)] = ServiceDescriptor.Singleton(
-                typeof(IHostedService), host => hosted.ImplementationFactory!(host.GetRequiredService<WorkerTasks>().ProvideTo(host)));
+            services[services.IndexOf(hosted)] = ServiceDescriptor.Singleton(typeof(IHostedService), host =>
+                hosted.ImplementationFactory!(host.GetRequiredService<WorkerTasks>().ProvideTo(host, host.GetRequiredService<HeldWork>())));
         }
 
         services.AddSingleton<WorkerTasks>();
     }
 
     /// <summary>The services from which the SDK must build a worker.</summary>
-    public IServiceProvider ProvideTo(IServiceProvider services) => new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrapped);
+    public IServiceProvider ProvideTo(IServiceProvider services, HeldWork work) =>
+        _tasks is null ? services : new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(_tasks, work));
 
-    private DurableTaskRegistry Wrap()
+    private DurableTaskRegistry Wrap(RegisteredTasks tasks, HeldWork work)
     {
-        var own = host.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(Worker);
-        var versions = new TaskVersions(own, host, Worker);
-        var faults = host.GetService<FaultInjector>() is { } injector
-            ? new FaultyActivities(injector, host.GetRequiredService<ClusterChannel>().Values)
+        var faults = _host.GetService<FaultInjector>() is { } injector
+            ? new FaultyActivities(injector, _host.GetRequiredService<ClusterChannel>().Values)
             : null;
-        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(host, Worker);
+        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(_host, Worker, work);
+        var values = _host.GetRequiredService<WorkerValues>();
         var wrapped = new DurableTaskRegistry();
-        foreach (var (name, version, create) in versions.Orchestrators())
+        foreach (var (name, version, create) in tasks.Orchestrators)
         {
-            wrapped.AddOrchestrator(name, new TaskVersion(version), () => runs.Around(create(host)));
+            wrapped.AddOrchestrator(name, new TaskVersion(version), () => runs.Around(create(_host)));
         }
 
-        foreach (var activity in versions.Activities().GroupBy(each => each.Name))
+        foreach (var activity in tasks.Activities.GroupBy(each => each.Name))
         {
             var byVersion = activity.ToDictionary(
                 each => each.Version, each => faults?.Wrap(each.Create) ?? each.Create, StringComparer.OrdinalIgnoreCase);
-            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, () => runs.Values));
+            wrapped.AddActivity(activity.Key, scope => new ActivityRunner(byVersion, scope, values, work));
         }
 
-        foreach (var (name, create) in own.GetEntities())
+        foreach (var (name, create) in _own.GetEntities())
         {
             wrapped.AddEntity(name, create);
         }

@@ -1,6 +1,11 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Limits;
+using ActorCluster.Workflows.Transport;
+using ActorCluster.Workflows.Values;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -8,14 +13,15 @@ using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
 
-/// <summary>Stands between the SDK's worker and the cluster. It keeps <see cref="HeldWork"/> current, and amends the responses.</summary>
+/// <summary>
+/// Stands between the application's interceptors and the cluster. It declares the worker, holds each item that arrives, and runs a turn's
+/// checks and decisions before it sends the turn. <see cref="TicketInterceptor"/> shows a turn's whole way.
+/// </summary>
 /// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
 /// <param name="newestVersion">The newest version of the tasks that have none of their own; null if the worker serves any.</param>
-/// <param name="turns">What the code of each turn shares with its response.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
-internal sealed class WorkerInterceptor(
-    ClusterChannel channel, HeldWork work, Func<string?> newestVersion, RunningTurns turns, CancellationToken hostStopping)
+internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
     : Interceptor
 {
     /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
@@ -29,8 +35,6 @@ internal sealed class WorkerInterceptor(
     public required DeclaredLimits Limits { get; init; }
 
     public required WorkerConnection Connection { get; init; }
-
-    public required ItemDefaults Defaults { get; init; }
 
     public required ResponseReview Review { get; init; }
 
@@ -72,11 +76,10 @@ internal sealed class WorkerInterceptor(
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, turns, GiveBackAsync)
+        object items = new ItemReader(feed, work, GiveBackAsync)
         {
             Values = channel.Values as ClusterDataConverter,
             Connection = Connection,
-            Defaults = Defaults,
         };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
@@ -91,12 +94,18 @@ internal sealed class WorkerInterceptor(
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        if (TokenOf(request) is not { } token)
+        if (HeldWork.TokenOf(request) is not { } token)
         {
             return request is Empty ? FrequentCalls.CallOf(GreetAsync()) : continuation(request, context);
         }
 
         return FrequentCalls.CallOf(RespondAsync());
+
+        async Task<TResponse> SendAsync()
+        {
+            using var call = continuation(request, context);
+            return await call.ResponseAsync.ConfigureAwait(false);
+        }
 
         // The SDK calls Hello before each stream, and a wrong login already fails there.
         async Task<TResponse> GreetAsync()
@@ -104,8 +113,7 @@ internal sealed class WorkerInterceptor(
             try
             {
                 await Connection.WhenAllowed.WaitAsync(context.Options.CancellationToken).ConfigureAwait(false);
-                using var call = continuation(request, context);
-                return await call.ResponseAsync.ConfigureAwait(false);
+                return await SendAsync().ConfigureAwait(false);
             }
             catch (RpcException failure)
             {
@@ -120,63 +128,51 @@ internal sealed class WorkerInterceptor(
             {
                 if (request is P.ActivityResponse result)
                 {
-                    return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
+                    await CompleteAsync(result, context.Options).ConfigureAwait(false);
                 }
-
-                var turn = request as P.OrchestratorResponse;
-                var cancellation = context.Options.CancellationToken;
-                if (turns.Remove(token) is { } running && turn is not null)
+                else if (request is P.OrchestratorResponse response && work.Find(token) is RunningTurn turn)
                 {
-                    Review.Review(running, turn);
-                    StepTraces.AddTo(turn, running);
+                    await CompleteAsync(turn, response, SendAsync, context.Options.CancellationToken).ConfigureAwait(false);
                 }
-
-                LastCommit.FoldEnd(turn);
-                using var decisions = turn is null || channel.Calls is null ? null : new TurnDecisions(channel.Calls, cancellation);
-                if (decisions is not null)
+                else if (!EarlyTurns.IsEarly(token))
                 {
-                    await CommitChecks.RunAsync(turn!, Defaults.HasNewDefaults(token), channel.Calls!, cancellation).ConfigureAwait(false);
-
-                    // An early turn must not hold back its activity's result. An ordinary turn follows it.
-                    var isDecided = await decisions.TryRunAsync(turn!, mayWait: !EarlyTurns.IsEarly(token)).ConfigureAwait(false);
-                    turn = isDecided ? turn : null;
+                    await SendAsync().ConfigureAwait(false);
                 }
-
-                _early?.End(token, turn);
-                if (EarlyTurns.IsEarly(token))
-                {
-                    return Activator.CreateInstance<TResponse>();
-                }
-
-                using var call = continuation(request, context);
-                return await call.ResponseAsync.ConfigureAwait(false);
             }
             catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
             {
                 // A timeout or a cancel has overtaken the item. The SDK would log that as an unexpected error.
-                return Activator.CreateInstance<TResponse>();
             }
             finally
             {
                 _early?.End(token, response: null);
-                work.Remove(token);
-                Defaults.Remove(token);
             }
+
+            return Activator.CreateInstance<TResponse>(); // The protocol's answers to responses are empty.
         }
     }
 
-    private static string? TokenOf(object request) => request switch
+    /// <summary>An early turn must not hold back its activity's result. If it would have to wait, an ordinary turn follows.</summary>
+    private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CancellationToken cancellation)
     {
-        P.OrchestratorResponse turn => turn.CompletionToken,
-        P.ActivityResponse activity => activity.CompletionToken,
-        P.EntityBatchResult batch => batch.CompletionToken,
-        P.AbandonOrchestrationTaskRequest turn => turn.CompletionToken,
-        P.AbandonActivityTaskRequest activity => activity.CompletionToken,
-        P.AbandonEntityTaskRequest batch => batch.CompletionToken,
-        _ => null,
-    };
+        Review.Review(turn, response, work.Stalls);
+        var isEarly = EarlyTurns.IsEarly(turn.Token);
+        using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, channel.Calls, cancellation);
+        var isDecided = true;
+        if (decisions is not null)
+        {
+            await CommitChecks.RunAsync(turn, response, channel.Calls!, cancellation).ConfigureAwait(false);
+            isDecided = await decisions.TryRunAsync(mayWait: !isEarly).ConfigureAwait(false);
+        }
 
-    private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
+        _early?.End(turn.Token, isDecided ? response : null);
+        if (!isEarly)
+        {
+            await send().ConfigureAwait(false);
+        }
+    }
+
+    private async Task CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
         if (result.CalculateSize() is > MaxResponseBytes and var bytes)
         {
@@ -190,16 +186,17 @@ internal sealed class WorkerInterceptor(
         {
             var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
             await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
-            return new();
+            return;
         }
 
-        Review.Review(work.Find(result.CompletionToken), result);
+        Review.Review(work.Find(result.CompletionToken) as RunningActivity, result);
 
         // Headers that the application has added are meant for the SDK's own method.
         var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
-        return early is not null && await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false)
-            ? new()
-            : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+        if (early is null || !await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false))
+        {
+            await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+        }
     }
 
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -41,13 +42,48 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>The start fails if an activity needs a service that is not registered.</summary>
     public bool RequiresServicesOfActivities => Release >= ReleaseDefaults.V0_10;
 
+    /// <summary>The start fails if a registration of several versions of a task cannot run again, instead of a warning.</summary>
+    public bool RequiresRepeatableRegistration => Release >= ReleaseDefaults.V0_10;
+
     /// <summary>A wait of the test clock throws if a workflow is stuck.</summary>
     public bool FailsTestsAtStuckWorkflows => Release >= ReleaseDefaults.V0_10;
+
+    /// <summary>A typed call or a task's result is refused if its declared type would lose a part of it, instead of a warning.</summary>
+    public bool RefusesLossyTypedValues => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A workflow's infinite timeout or timer waits, instead of ending at once.</summary>
+    public bool WaitsWithoutTimeout => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A replay compares the stream of each update, and not only its topic.</summary>
+    public bool ComparesStreamsOfUpdates => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A wait of the test clock throws if a workflow has failed, or if a handler keeps failing.</summary>
+    public bool FailsTestsAtFailures => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>The service's period for completed workflows also covers canceled ones.</summary>
+    public bool ExpiresCanceledWorkflows => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>
+    /// Only a declared exception of a decision is a refusal, and gets a 4xx status. A workflow waits for the fix of any other. A decision
+    /// that throws dooms its commit.
+    /// </summary>
+    public bool DeclaresRefusals => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>
+    /// The guards apply to each class that is used as an aggregate. They also refuse a subclass's <c>Apply</c>, a delayed event, and
+    /// another aggregate's typed ID. The defaults of 0.10 warn of those.
+    /// </summary>
+    public GuardLevel Guards =>
+        Release >= ReleaseDefaults.V0_11 ? GuardLevel.Everywhere : RefusesUncheckedAppends ? GuardLevel.Registered : GuardLevel.Off;
+
+    /// <summary>A test's fault mode also runs decisions twice.</summary>
+    public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;
 
     /// <summary>
     /// The number that the cluster stores with each workflow that begins in this host. From 10 on, the message IDs of an instance's events
     /// depend on its space. It also waits for the fix of a refused commit, an unreadable signal or a foreign await, and after a cancel it
-    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space.
+    /// takes only steps that are marked as cleanup. It takes no step in the scope of another space. From 11 on, the nodes give it the
+    /// newest version when it continues as new.
     /// </summary>
     public int ForWorkflows => Release >= ReleaseDefaults.V0_10 ? (int)Release : 0;
 

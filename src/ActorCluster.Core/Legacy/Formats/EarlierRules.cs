@@ -70,6 +70,18 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The state does not record its last purge of a workflow instance.</summary>
     public bool OmitsLastPurge => agreedFormat < LogFormat.Services;
 
+    /// <summary>A workflow's history does not name the condition of a commit's conflict.</summary>
+    public bool OmitsFailedConditions => agreedFormat < LogFormat.DeclaredOutcomes;
+
+    /// <summary>Neither a result that a cancel keeps from being recorded, nor a failed child of a completed parent, is a problem.</summary>
+    public bool OverlooksLostWork => agreedFormat < LogFormat.DeclaredOutcomes;
+
+    /// <summary>A workflow's wait for a state is an activity like any other.</summary>
+    public bool KnowsNoStateWaits => agreedFormat < LogFormat.DeclaredOutcomes;
+
+    /// <summary>An instance that continues as new keeps its version, whatever its defaults.</summary>
+    public bool ContinuesInOwnVersion => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>A circuit's probe always takes the oldest untried call.</summary>
     public bool ProbesOldestUntriedCall => agreedFormat < LogFormat.DeclaredOutcomes;
 

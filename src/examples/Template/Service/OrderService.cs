@@ -12,7 +12,7 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
         return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
     }
 
-    /// <summary>Cancels an order and its payment in one commit, unless the payment came first. Null if there is no such order.</summary>
+    /// <summary>Cancels an order and its payment in one commit, and refuses if the payment came first. Null for no such order.</summary>
     public Task<Order?> CancelAsync(string id) => cluster.CommitAsync(async commit =>
     {
         var order = await commit.UpdateAsync<Order>(id, Order.Cancel);
@@ -21,7 +21,7 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
             commit.CancelWorkflow(Payment.IdFor(id), "the order was canceled");
         }
 
-        return order;
+        return order?.Status is "paid" or "declined" ? throw new OrderRefusedException($"order {id} is {order.Status}") : order;
     });
 
     /// <summary>The order now and after each change, until it is paid, declined or canceled.</summary>

@@ -50,7 +50,7 @@ internal sealed class KeyIndex(Topic topic)
             : 0;
 
     /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
-    public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
+    public Rejection? Mismatch(IReadOnlyList<KeyVersionCheck> checks, string result)
     {
         for (var i = 0; i < checks.Count; i++)
         {
@@ -59,7 +59,8 @@ internal sealed class KeyIndex(Topic topic)
                 && (expected > 0 || Store.Get(EventTables.Versions, KeyOf(key)) is not null))
             {
                 var shown = string.Concat(key.EnumerateRunes().Take(MaxKeyShown));
-                return $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}";
+                var message = $"the version of key '{shown}' in topic '{topic.Name}' is {version}, not {expected}: {result}";
+                return new(RejectionReason.Conflict, message) { Condition = FailedConditions.OfStream(topic.Name, key, expected) };
             }
         }
 
@@ -182,6 +183,7 @@ internal sealed class KeyIndex(Topic topic)
         if (offsets.Length > 0)
         {
             Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), VersionOf(key) + 1);
+            topic.Store.Watches.NoteChange(topic.Name, key);
         }
 
         NoteUnshortened(key);
@@ -204,6 +206,7 @@ internal sealed class KeyIndex(Topic topic)
             Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened, EventTables.ErasureFeed];
             Array.ForEach(all, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
+            topic.Store.Watches.NoteDeletion(topic.Name);
         }
     }
 
@@ -252,6 +255,7 @@ internal sealed class KeyIndex(Topic topic)
     {
         EraseWithCopies(key, offsets, noted: []);
         topic.Compactor.Erase(key, offsets);
+        topic.Store.Watches.NoteChange(topic.Name, key);
         topic.Store.ErasedRows.Add(RowRange.WithPrefix(EventTables.Entries, KeyOf(key)));
         foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
         {
@@ -266,6 +270,7 @@ internal sealed class KeyIndex(Topic topic)
     {
         IndexedThrough = added.Offset.Value;
         AddTo(Store, added);
+        topic.Store.Watches.NoteChange(topic.Name, added.Key);
     }
 
     private void AddTo(IStore rows, Event added)

@@ -109,6 +109,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
                 continue;
             }
 
+            new UncleanCancels(workflows).NoteUnread(instance);
             if (instance.GetsCancelNotice)
             {
                 var notice = workflows.NewEvent(WorkflowEventKind.EventRaised) with { Name = WorkflowNames.Canceling };
@@ -134,6 +135,10 @@ internal sealed class Cancellation(WorkflowStore workflows)
             if (item is { Kind: WorkKind.Activity, Undoes: "" } && (item.Name != WorkflowNames.Stuck || instance.Defaults > 0))
             {
                 workflows.Activities.Close(workflows.CanceledAttempts.Await(item), Activities.Failed(FailureOf(instance)));
+            }
+            else if (item is { Kind: WorkKind.Wait, Undoes: "" })
+            {
+                workflows.Inboxes.Resolve(item, Activities.Failed(FailureOf(instance)));
             }
             else if (IsCancelableChild(item))
             {

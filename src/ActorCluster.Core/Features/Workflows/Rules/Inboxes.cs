@@ -25,7 +25,8 @@ internal sealed class Inboxes(WorkflowStore workflows)
     public void Deliver(Instance instance, WorkflowEvent message)
     {
         instance.Inbox.Add(workflows.Store, message);
-        instance.HasUrgentEvents |= message.Kind is not (WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted);
+        instance.HasUrgentEvents |=
+            message.Kind is not (WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted or WorkflowEventKind.LookDue);
         Wake(instance);
     }
 
@@ -42,7 +43,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
         }
     }
 
-    /// <summary>Removes an activity, timer or child, and delivers its result.</summary>
+    /// <summary>Removes an activity, timer, wait or child, and delivers its result.</summary>
     public void Resolve(WorkItem item, WorkflowEvent result)
     {
         WorkflowInvariants.CheckResult(workflows.Work, item);
@@ -72,8 +73,9 @@ internal sealed class Inboxes(WorkflowStore workflows)
         var dueUnixMs = Math.Max(instance.HasHadTurn ? 0 : instance.StartAtUnixMs, now + PauseMsOf(instance));
         var known = workflows.Work.Find(key);
         var turn = known ?? TurnOf(instance);
-        var isPaced = known is { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false, Cause: not WorkCause.AwaitsStep };
-        if (dueUnixMs <= now && (known is null || isPaced))
+        var isIdle = known is { State: WorkState.Delayed, Losses: 0, Abandons: 0, Cause: not WorkCause.AwaitsStep };
+        var isPaced = isIdle && !turn.IsBlocked;
+        if ((isIdle && turn.IsFlagged) || (dueUnixMs <= now && (known is null || isPaced)))
         {
             workflows.Work.Offer(turn);
         }

@@ -50,11 +50,16 @@ internal class Lifecycle(WorkflowStore workflows)
     }
 
     /// <summary>Activities of the old execution still run, but their results are dropped. External events pass to the new one.</summary>
-    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack)
+    /// <param name="instance">The instance.</param>
+    /// <param name="action">Its continue-as-new.</param>
+    /// <param name="handedBack">The events that the code has not read.</param>
+    /// <param name="worker">The worker of the last turn.</param>
+    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack, Worker worker)
     {
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
         var carried = InOrderOfArrival(instance, handedBack, unread);
         var start = workflows.Store.Payload(instance.Id, PayloadSlot.Start)!;
+        ChildFailures.List(workflows, instance);
         ReleaseLocks(instance);
         RemoveWaits(instance);
         workflows.Inboxes.CancelTurn(instance);
@@ -62,6 +67,7 @@ internal class Lifecycle(WorkflowStore workflows)
         CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
         workflows.Index.Remove(instance);
+        instance.TakesCurrentVersion = string.IsNullOrEmpty(action.Version) && CurrentVersion.FollowsContinue(workflows, instance, worker);
         BeginExecution(instance, start with
         {
             Data = action.Data,
@@ -92,6 +98,11 @@ internal class Lifecycle(WorkflowStore workflows)
         {
             instance.HoldsSlot = false;
             workflows.Work.Limits.Release(WorkKind.Turn, instance.Name, instance.Flow.Key);
+        }
+
+        if (end.Status == WorkflowStatus.Completed)
+        {
+            ChildFailures.List(workflows, instance);
         }
 
         if (end.Status != WorkflowStatus.Failed)
@@ -272,7 +283,7 @@ internal class Lifecycle(WorkflowStore workflows)
     {
         if (instance.HasWaits)
         {
-            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child)
+            workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind is WorkKind.Timer or WorkKind.Child or WorkKind.Wait)
                 .ForEach(workflows.Work.Remove);
             instance.HasWaits = false;
         }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Access;
 using ActorCluster.Admission;
 using ActorCluster.Audit;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
@@ -9,6 +10,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
+using ActorCluster.Hosting;
 using ActorCluster.Services;
 using Microsoft.AspNetCore.Http;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -32,6 +34,7 @@ internal sealed class NamedWorker(
     /// <summary>Null until the worker is admitted.</summary>
     private volatile ClaimNames? _renewal;
     private volatile bool _wasSilent;
+    private volatile bool _hasDeclaredCompleted;
 
     /// <summary>Null once it is stored. Two builds with different periods must not overwrite each other at each renewal.</summary>
     private volatile KeepWorkflows? _unstoredRetention;
@@ -67,9 +70,12 @@ internal sealed class NamedWorker(
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
         await RefuseIfHeldAsync();
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
-        _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs);
-        await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
-        await formats.RequireAsync(NeededFormat, need, cancellation);
+        _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs)
+        {
+            CoversCanceled = identity.KeepCompletedMs > 0 && new NewDefaults((ReleaseDefaults)identity.Defaults).ExpiresCanceledWorkflows,
+        };
+        var hasFormat = await formats.RequireAsync(NeededFormat, need, cancellation) is null;
+        await DeclareRetentionAsync(Consistency.Linearizable, hasFormat, cancellation);
         _renewal = ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served);
         return worker with { Defaults = identity.Defaults, KeepCompletedMs = identity.KeepCompletedMs };
     }
@@ -139,7 +145,7 @@ internal sealed class NamedWorker(
     private async Task RenewAsync(ClaimNames renewal, CancellationToken cancellation)
     {
         await ClaimAsync(renewal, Consistency.Local, cancellation);
-        await DeclareRetentionAsync(Consistency.Local, cancellation);
+        await DeclareRetentionAsync(Consistency.Local, formats.HasAgreedOn(NeededFormat), cancellation);
         try
         {
             await formats.RequireAsync(NeededFormat, need, cancellation);
@@ -150,11 +156,21 @@ internal sealed class NamedWorker(
         }
     }
 
-    private async Task DeclareRetentionAsync(Consistency level, CancellationToken cancellation)
+    /// <summary>Until the members have agreed on the service's format, its period covers only completed instances.</summary>
+    private async Task DeclareRetentionAsync(Consistency level, bool hasFormat, CancellationToken cancellation)
     {
-        if (_unstoredRetention is { } retention && await log.TryDeclareAsync(retention, level, cancellation))
+        if (_unstoredRetention is not { } retention)
         {
-            _unstoredRetention = null;
+            return;
+        }
+
+        if (hasFormat || !retention.CoversCanceled)
+        {
+            _unstoredRetention = await log.TryDeclareAsync(retention, level, cancellation) ? null : retention;
+        }
+        else if (!_hasDeclaredCompleted)
+        {
+            _hasDeclaredCompleted = await log.TryDeclareAsync(retention with { CoversCanceled = false }, level, cancellation);
         }
     }
 

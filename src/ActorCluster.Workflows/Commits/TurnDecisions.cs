@@ -1,0 +1,219 @@
+using System.Text;
+using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+using ActorCluster.Workflows.Failures;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Waits;
+using Grpc.Core;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Commits;
+
+/// <summary>
+/// Runs the decisions that one turn asks for, before the worker sends the turn. The SDK's response has only the actions that the history
+/// lacks, so a recorded step never gets here again.
+/// <code>
+/// orchestrator   calls the commit's activity with a DecisionInput
+/// this class     loads, decides, and replaces that input with the commit and the result, or with a confirmed refusal
+/// the cluster    applies the commit if the streams are unchanged, and records the result or the conflict in the same entry
+/// orchestrator   gets the result; after a conflict, it calls the activity again
+/// </code>
+/// A look at the state that a step waits for is a decision that only loads. See <see cref="TurnWaits"/>.
+/// Dispose of it when the cluster has the turn, so that the next commit to the same streams can decide.
+/// </summary>
+internal sealed class TurnDecisions(
+    RunningTurn turn, P.OrchestratorResponse response, ResponseReview review, ClusterCalls calls, CancellationToken cancellation)
+    : CommitRunner(calls, calls.Clock, cancellation)
+{
+    /// <summary>The history has the result twice: with the commit, and as the step's outcome.</summary>
+    private const int MaxResultLength = 64 << 10;
+
+    /// <summary>Half of a turn's default timeout. A load may take longer.</summary>
+    private static readonly TimeSpan MaxDecisionTime = TimeSpan.FromSeconds(30);
+
+    private readonly List<(P.ScheduleTaskAction Action, DecisionInput Input)> _steps = [.. turn.Steps.In<DecisionInput>(response)];
+    private readonly List<(P.ScheduleTaskAction Action, StateWait Wait)> _looks = turn.Waits.AddLooks(response);
+    private readonly ClusterCalls _calls = calls;
+    private readonly Refusals _refusals = new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals };
+    private Outcome[] _outcomes = [];
+    private bool _mayWait;
+    private bool _isDecided;
+
+    protected override string Name =>
+        $"step {_steps.Select(step => step.Action.Name).Concat(_looks.Select(look => look.Wait.Topic)).Min(StringComparer.Ordinal)}";
+
+    /// <summary>Puts the outcomes into the response.</summary>
+    /// <param name="mayWait">Whether the turn may wait behind other commits to its streams.</param>
+    /// <returns>False if it would have to wait. The response must not be sent then.</returns>
+    /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
+    /// <exception cref="InvalidOperationException">A stream cannot be folded.</exception>
+    public async Task<bool> TryRunAsync(bool mayWait)
+    {
+        if (_steps.Count + _looks.Count == 0)
+        {
+            return true;
+        }
+
+        _mayWait = mayWait;
+        EarlierLosses = _steps.Select(step => step.Input.Losses).DefaultIfEmpty().MaxBy(losses => losses.Count);
+        await RunAttemptsAsync().ConfigureAwait(false);
+        if (Array.Find(_outcomes, outcome => outcome.Bug is not null) is { } broken)
+        {
+            review.StallAtBug(response, broken.Step, broken.Bug!);
+            return true;
+        }
+
+        return _isDecided;
+    }
+
+    /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
+    protected override async Task<DecisionAttempt> DecideAsync()
+    {
+        var decisions = _steps.Select(step => DecideAsync(step.Action, step.Input));
+        _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(look => LookAsync(look.Action, look.Wait)))).ConfigureAwait(false);
+        return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
+    }
+
+    protected override Task<DecisionAttempt> SendAsync()
+    {
+        Array.ForEach(_outcomes, outcome => outcome.WriteToAction());
+        _isDecided = true;
+        return Task.FromResult(DecisionAttempt.Done);
+    }
+
+    protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost) =>
+        _mayWait ? base.WaitAfterLossAsync(lost) : Task.FromResult(false);
+
+    protected override Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt) => throw Outage(attempt.Cause!);
+
+    private static string InputOf(DecidedCommitBody decided) => Encoding.UTF8.GetString(Json.Of(new { decided }).Span);
+
+    private static bool IsOutage(Exception? failure) =>
+        failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.TooManyRequests };
+
+    private RpcException Outage(Exception cause) => new(new(
+        StatusCode.Unavailable, $"a decision of workflow instance '{response.InstanceId}' will run again: {cause.Message}", cause));
+
+    private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
+    {
+        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
+        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
+        var headers = CommitChecks.HeadersOf(step);
+        var (commit, result, attempt) = await RunAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
+        if (attempt.Cause is not null)
+        {
+            return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
+        }
+
+        var problem = await CommitChecks.ProblemOfAsync(commit, headers, _calls, Cancellation).ConfigureAwait(false);
+        var input = "";
+        problem ??= TryWrite(result, written => input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written)));
+        return new(step.Name, () => step.Input = problem is null ? input : CommitChecks.InputThatFails(problem));
+    }
+
+    private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
+    {
+        var (_, look, attempt) = await RunAsync(wait.Name, headers: null, wait.LookAsync).ConfigureAwait(false);
+        if (attempt.Cause is not null)
+        {
+            return OutcomeOfThrown(wait.Name, attempt, refusal => TurnWaits.ReportFailure(action, ErrorCodes.Refused, refusal));
+        }
+
+        string? result = null;
+        return look!.IsMet && TryWrite(look.Value, written => result = StateWait.ResultOf(written)) is { } problem
+            ? new(wait.Name, () => TurnWaits.ReportFailure(action, ErrorCodes.Invalid, problem))
+            : new(wait.Name, () => TurnWaits.Report(action, look.Version, result));
+    }
+
+    /// <summary>Runs a step's function on a new commit. The attempt has the function's exception, if it has thrown one.</summary>
+    private async Task<(AtomicCommit Commit, T? Result, DecisionAttempt Attempt)> RunAsync<T>(
+        string step, AddedHeaders? headers, Func<AtomicCommit, Task<T>> function)
+    {
+        var loads = NewLoads(_refusals)!;
+        var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
+        Commits.Add(commit);
+        T? result = default;
+        var filling = commit.FillInFunctionAsync(async filled => result = await function(filled).ConfigureAwait(false));
+        await RequireEndAsync(filling, loads, step).ConfigureAwait(false);
+        var attempt = await commit.OutcomeOfAsync(filling).ConfigureAwait(false);
+        RequireLoads(loads.Failure, attempt.Cause);
+        return (commit, result, attempt);
+    }
+
+    private Outcome OutcomeOfThrown(string step, DecisionAttempt attempt, Action<string> writeRefusal)
+    {
+        var thrown = attempt.Cause!;
+        var outcome = new Outcome(step, () => writeRefusal(DecisionRefusedException.TextOf(thrown)));
+        if (attempt.IsOutdated)
+        {
+            return outcome with { Outdated = attempt };
+        }
+
+        return _refusals.AreRequired && _refusals.Find(thrown) is null ? outcome with { Bug = thrown } : outcome;
+    }
+
+    /// <summary>A failed load is no refusal. The workflow would act on it, such as by refunding an order that it could not read.</summary>
+    private void RequireLoads(Exception? failure, Exception? thrown)
+    {
+        if (Array.Find([thrown, failure], IsOutage) is { } outage)
+        {
+            throw Outage(outage);
+        }
+
+        if (failure is not null)
+        {
+            throw new InvalidOperationException(
+                $"a decision of workflow instance '{response.InstanceId}' cannot load its stream, and will run again: {failure.Message}",
+                failure);
+        }
+    }
+
+    /// <summary>A function that awaits its workflow's context never ends, because the turn waits for the function.</summary>
+    private async Task RequireEndAsync(Task filling, CommitLoads loads, string step)
+    {
+        do
+        {
+            await filling.WaitAsync(MaxDecisionTime, _calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!filling.IsCompleted && loads.IsRunning);
+
+        if (!filling.IsCompleted)
+        {
+            throw new InvalidOperationException(
+                $"step '{step}' of workflow instance '{response.InstanceId}' has not decided within {MaxDecisionTime.TotalSeconds} s. "
+                + "Its function must not await the workflow's context; slow work belongs in an activity");
+        }
+    }
+
+    /// <summary>Converts a function's result, and passes it on. Returns why that has failed; null if it has not.</summary>
+    private string? TryWrite(object? result, Action<string?> write)
+    {
+        try
+        {
+            var written = result is null ? null : turn.Values!.Converter.Serialize(result);
+            if (written?.Length > MaxResultLength)
+            {
+                return $"the decision's result has {written.Length} characters, and at most {MaxResultLength} are recorded";
+            }
+
+            write(written);
+            return null;
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // The application's converters and getters throw all kinds.
+            return $"the decision's result or commit cannot be written: {cause.Message}";
+        }
+    }
+
+    /// <param name="Step">The step's name.</param>
+    /// <param name="WriteToAction">Puts the outcome into the response.</param>
+    /// <param name="Outdated">Null unless the function has thrown on states that did not hold together.</param>
+    /// <param name="Bug">Null unless it has thrown an exception that needs a fix.</param>
+    private sealed record Outcome(string Step, Action WriteToAction, DecisionAttempt? Outdated = null, Exception? Bug = null);
+}
