@@ -63,6 +63,7 @@ public sealed class TimelineTests
             _rig.Finish("w", attempt, attempt < 30 ? Failure() : Result());
         }
 
+        _rig.Turn("w", End());
         var timeline = await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, "w"))!);
 
         var activities = timeline.Items.Where(item => item.Title is "first" or "step").ToList();
