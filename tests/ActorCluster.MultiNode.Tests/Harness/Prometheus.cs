@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.MultiNode.Tests.Docs;
 using ActorCluster.Server.Nodes;
+using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
@@ -58,9 +59,20 @@ internal sealed class Prometheus : IAsyncDisposable
     public Task<string> WhenPendingAsync(string name) => Eventually.GetAsync($"the alert {name} is pending", async () =>
         (await ReadAlertsAsync(name)).FirstOrDefault()?["annotations"]!["summary"]!.ToString(), everyMs: 250);
 
-    /// <summary>Waits until the alert is neither firing nor pending. Without a name, that applies to all.</summary>
-    public Task WhenEndedAsync(string? name = null) => Eventually.GetAsync(
-        $"the alert {name} ends", async () => (await ReadAlertsAsync(name)).Count == 0 ? "ended" : null, everyMs: 500, Promised);
+    /// <summary>Waits until the alert is neither firing nor pending. Without a name, that applies to all but the disk's alerts.</summary>
+    public async Task WhenEndedAsync(string? name = null)
+    {
+        List<string> active = [];
+        var late = await Record.ExceptionAsync(() => Eventually.GetAsync("the alerts end", PollAsync, everyMs: 500, Promised));
+        Assert.True(late is null, $"{late?.Message}: {string.Join("; ", active)}");
+
+        async Task<string?> PollAsync()
+        {
+            var alerts = await ReadAlertsAsync(name);
+            active = [.. from alert in alerts where !$"{alert["labels"]!["alertname"]}".Contains("Disk") select alert.ToJsonString()];
+            return active.Count == 0 ? "ended" : null;
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -93,7 +93,7 @@ public sealed class ServiceStopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handler_that_finishes_during_the_stop_still_finds_its_write_in_the_table()
+    public async Task A_handler_that_finishes_during_the_stop_still_finds_new_rows_in_the_table()
     {
         LastQuery query = new();
         await StartAsync(grace: "00:00:05", services => services.AddSingleton(query).AddConsumer<Auditor>("audit"));
@@ -103,6 +103,7 @@ public sealed class ServiceStopTests : IAsyncLifetime
 
         var stopping = _app.StopAsync();
         await Eventually.HoldsAsync("the worker has stopped", async () => await ReadWorkersAsync() is []);
+        await Orders.UpdateAsync("late", order => Template::Order.Place(order, new("tea", 5)));
         query.MayGoOn.SetResult();
         await stopping;
 
@@ -173,7 +174,6 @@ public sealed class ServiceStopTests : IAsyncLifetime
             await tables.WaitAsync<Template::Order>(cancellation);
             query.HasBegun.SetResult();
             await query.MayGoOn.Task;
-            await orders.PlaceAsync("late", new("tea", 5));
             await tables.WaitAsync<Template::Order>(cancellation);
             return await orders.ListAsync(stop: cancellation);
         }

@@ -69,6 +69,9 @@ public sealed class InstanceReportTests : ServiceHosts
         await WaitForServiceAsync("orders", service => service.Instances is [{ Parts: [{ Cause: "permission" }] }]);
 
         await own.Spaces.DeleteAsync("acme");
+
+        // On a busy machine, an earlier report may have timed out with the same line in the log.
+        await Eventually.HoldsAsync("the service leaves", () => Board.All is []);
         await Log.WaitForAsync("has not taken the report of service orders");
         Assert.Empty(Board.All);
     }
