@@ -82,6 +82,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>An instance that continues as new keeps its version, whatever its defaults.</summary>
     public bool ContinuesInOwnVersion => agreedFormat < LogFormat.DeclaredOutcomes;
 
+    /// <summary>A circuit's probe always takes the oldest untried call.</summary>
+    public bool ProbesOldestUntriedCall => agreedFormat < LogFormat.DeclaredOutcomes;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 
