@@ -43,6 +43,7 @@ public sealed class DeclaredTypeTests
     [InlineData("start")]
     [InlineData("commit's start")]
     [InlineData("activity")]
+    [InlineData("decision's result")]
     public async Task With_earlier_defaults_a_subclass_gets_one_warning(string way)
     {
         Bill bill = new DiscountedBill(100, 30);
@@ -80,6 +81,27 @@ public sealed class DeclaredTypeTests
         Assert.Equal("[1,2]", (await RunAsync(host, "child")).SerializedOutput);
     }
 
+    [Theory]
+    [InlineData(ReleaseDefaults.V0_10)]
+    [InlineData(ReleaseDefaults.V0_11)]
+    public async Task A_lazy_sequence_runs_only_once(ReleaseDefaults defaults)
+    {
+        var last = 0;
+        await using var host = await StartAsync(defaults, Enumerable.Range(1, 2).Select(_ => ++last));
+
+        Assert.Equal("[1,2]", (await RunAsync(host, "activity's result")).SerializedOutput);
+    }
+
+    [Fact]
+    public async Task With_the_defaults_of_0_11_a_decision_that_returns_a_subclass_waits_for_a_fix()
+    {
+        await using var host = await StartAsync<Bill>(ReleaseDefaults.V0_11, new DiscountedBill(100, 30));
+
+        await host.Cluster.CommitAsync(new AtomicCommit().StartWorkflow("flow", "decision's result"));
+
+        Assert.Contains(Loss, (await Assert.ThrowsAsync<WorkflowStuckException>(() => host.Clock.SettleAsync())).Message);
+    }
+
     private static async Task<OrchestrationMetadata> RunAsync(ActorClusterTestHost host, string way)
     {
         var client = host.Services.GetRequiredService<DurableTaskClient>();
@@ -102,6 +124,12 @@ public sealed class DeclaredTypeTests
         };
     }
 
+    private static T Note<T>(AtomicCommit commit, T value)
+    {
+        commit.Put("billed", "1");
+        return value;
+    }
+
     private Task<ActorClusterTestHost> StartAsync<T>(ReleaseDefaults defaults, T value) => ActorClusterTestHost.StartAsync(all => all
         .AddSingleton<ILoggerProvider>(_log)
         .AddActorClusterService("shop", defaults)
@@ -121,6 +149,7 @@ public sealed class DeclaredTypeTests
                     "activity" => await context.Activity<Echo<T>>().CallAsync(value),
                     "child" => await context.Workflow<EchoFlow<T>>().CallAsync(value),
                     "activity's result" => await context.CallActivityAsync<T>("make"),
+                    "decision's result" => await context.CommitAsync("bill", commit => Task.FromResult(Note(commit, value))),
                     "output" => value,
                     _ => default!,
                 };

@@ -1,6 +1,8 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Commits;
@@ -9,6 +11,7 @@ namespace ActorCluster.Workflows.Commits;
 internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, string activity, Func<AtomicCommit, Task<TResult>> decide)
     : DecisionRunner
 {
+    private readonly RunningTurn? _turn = RunningTurn.Current;
     private (int Count, FailedCondition? Condition) _losses;
     private TResult _result = default!;
 
@@ -62,5 +65,10 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
         }
     }
 
-    private async Task<object?> DecideAsync(AtomicCommit commit) => await decide(commit).ConfigureAwait(false);
+    private async Task<object?> DecideAsync(AtomicCommit commit)
+    {
+        var result = await decide(commit).ConfigureAwait(false);
+        _turn?.Values?.Check(_turn, DeclaredValue.Of(result));
+        return result;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
@@ -31,6 +32,12 @@ internal sealed partial class DeclaredTypes
     {
         var (value, type) = declared;
         if (value is null or Bytes || value.GetType() == type || type == typeof(object) || type.IsValueType)
+        {
+            return;
+        }
+
+        // The check would run a lazy sequence, which may have effects or yield its items only once.
+        if (type.IsInterface && value is IEnumerable and not ICollection)
         {
             return;
         }
