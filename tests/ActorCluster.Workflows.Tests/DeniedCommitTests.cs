@@ -56,6 +56,33 @@ public sealed class DeniedCommitTests
         static AtomicCommit Pay(AtomicCommit commit) => commit.Publish("1", new Paid());
     }
 
+    [Fact]
+    public async Task A_worker_cannot_wait_for_a_stream_that_its_user_may_not_read()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");
+        await using var listener = await ClientListener.StartAsync(cluster.Nodes[0]);
+        var address = $"{cluster.Nodes[0].Settings.Self.Client}";
+        await AddUsersAsync(address);
+        var options = new TaskOptions { Tags = new Dictionary<string, string> { ["actorcluster.stream"] = "1" } };
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterClient($"Endpoints={address};User=shop;Password=pw");
+        builder.Services.AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            var failure = await Record.ExceptionAsync(() => context.CallActivityAsync("actorcluster.wait:receipts", "1", options));
+            return ((TaskFailedException)failure).FailureDetails.ErrorType;
+        }));
+        using var service = builder.Build();
+        await service.StartAsync();
+        var client = service.Services.GetRequiredService<DurableTaskClient>();
+
+        var id = await client.ScheduleNewOrchestrationInstanceAsync("flow");
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var ended = await client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, timeout.Token);
+        Assert.Equal(ErrorCodes.PermissionDenied, ended.ReadOutputAs<string>());
+        await service.StopAsync();
+    }
+
     private static async Task AddUsersAsync(string address)
     {
         using var open = new ActorClusterClient(address);

@@ -79,6 +79,30 @@ public sealed class LostWorkTests : ServiceDeployments
         Assert.Contains("a bug", await ProblemAsync(WaitProblem.Failed));
     }
 
+    [Fact]
+    public async Task A_declared_exception_beside_an_open_child_is_no_stall()
+    {
+        await DeployServiceAsync(
+            tasks => tasks
+                .AddOrchestratorFunc("child", context => context.WaitForExternalEvent<int>("approved"))
+                .AddOrchestratorFunc("flow", ThrowBesideChild),
+            ReleaseDefaults.V0_11,
+            worker => worker.AddOrdinaryOutcome<IOException>());
+        await StartAsync("declared");
+        await Clock.SettleAsync();
+
+        await StartAsync("bug");
+        await ProblemAsync(WaitProblem.Stalled, "bug");
+
+        Assert.All((await InfoAsync("declared")).Waits, wait => Assert.Null(wait.Problem));
+
+        static int ThrowBesideChild(TaskOrchestrationContext context)
+        {
+            _ = context.CallSubOrchestratorAsync("child");
+            throw context.InstanceId == "bug" ? new FormatException() : new IOException();
+        }
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

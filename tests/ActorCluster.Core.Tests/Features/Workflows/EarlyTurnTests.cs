@@ -83,6 +83,17 @@ public sealed class EarlyTurnTests
     }
 
     [Fact]
+    public void A_reported_stall_leads_to_an_ordinary_turn()
+    {
+        var activity = RunSteps("a", 1);
+        Assert.Equal(1, _rig.Do(new ReportStall("a", activity.ExecutionId, _rig.NowUnixMs, "its code has thrown")));
+
+        _rig.Do(Early(activity, Activity(1)));
+
+        Assert.Equal("ActivityCompleted 0", Text(_rig.TurnOf("a").New));
+    }
+
+    [Fact]
     public void No_early_turn_follows_a_fan_out_a_short_timeout_or_a_second_attempt()
     {
         _rig.Do(new AbandonWork(RunSteps("again", 1).Token, WorkKind.Activity, "not now"));

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Core.Workflows.Rows;
 using Xunit;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
 
@@ -27,6 +28,48 @@ public sealed class LostWorkTests
 
         string[] expected = isProblem ? [$"{Unrecorded}, and no cleanup ran after it"] : [];
         Assert.Equal(expected, _rig.Parked().Select(item => item.Reason));
+    }
+
+    [Theory]
+    [InlineData(LogFormat.Known, 1)]
+    [InlineData(LogFormat.Services, 0)]
+    public void An_unread_result_gets_a_row_only_with_the_format(int format, int rows)
+    {
+        CancelAfterCharge(format, defaults: 11);
+
+        var store = _rig.State.Context.Store;
+        Assert.Equal(rows, LateResults.Of(store, WorkflowRows.Instance(store, "a")!).Count);
+    }
+
+    [Fact]
+    public void A_result_that_an_earlier_commit_has_recorded_is_no_problem()
+    {
+        Begin();
+        _rig.Turn("a", Activity(0, "charge"));
+        _rig.Finish("a", 0, Result());
+        _rig.Turn("a", Activity(1, WorkflowNames.Commit) with { Commit = new([], [], [], [StateWaitRig.AppendOf("7")]) });
+        _rig.Turn("a", Activity(2, WorkflowNames.Commit) with { Failure = new("no_space", "the disk is full") });
+        _rig.Turn("a", Timer(3, long.MaxValue / 2));
+
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Turn("a", End(WorkflowStatus.Failed));
+
+        Assert.Empty(_rig.Parked());
+    }
+
+    [Fact]
+    public void A_failure_of_another_instance_under_a_child_s_id_stays_dismissed()
+    {
+        Begin(defaults: 11);
+        _rig.Turn("a", Child(0, "b"));
+        _rig.Turn("b", Failed("Broken", "it broke"));
+        _rig.Start("b");
+        _rig.Turn("b", Failed("Broken", "it broke"));
+        _rig.Do(new DismissFailure("b", null));
+
+        _rig.Turn("a", End());
+
+        Assert.Equal("", Listed(WaitProblem.Failed));
     }
 
     [Fact]
