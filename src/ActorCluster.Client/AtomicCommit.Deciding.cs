@@ -105,7 +105,8 @@ public sealed partial class AtomicCommit
             await fill(this).ConfigureAwait(false);
             if (Loads is { IsRunning: true })
             {
-                throw new InvalidOperationException("the commit's UpdateAsync or LoadAsync still runs: await it before you return");
+                const string NotAwaited = "the commit's UpdateAsync or LoadAsync still runs: await it before you return";
+                throw Loads.Refusals.AreRequired ? new MistakeException(NotAwaited) : new InvalidOperationException(NotAwaited);
             }
 
             if (Loads is { Refusals.AreRequired: true, Thrown: { } ignored })

@@ -170,7 +170,7 @@ public static class WorkflowServices
     /// <summary>
     /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
     /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception. It also counts as a
-    /// refusal, as with <c>AddRefusal</c>.
+    /// refusal, if <c>AddRefusal</c> would take its class.
     /// </summary>
     /// <typeparam name="TException">The exception's class, or a base class.</typeparam>
     /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
@@ -179,7 +179,11 @@ public static class WorkflowServices
     {
         ArgumentNullException.ThrowIfNull(worker);
         worker.Services.Configure<OrdinaryOutcomes>(outcomes => outcomes.Types.Add(typeof(TException)));
-        worker.Services.AddSingleton(new DeclaredRefusal(typeof(TException), Status: null));
+        if (DeclaredRefusal.Suits(typeof(TException)))
+        {
+            worker.Services.AddSingleton(new DeclaredRefusal(typeof(TException), Status: null));
+        }
+
         return worker;
     }
 

@@ -65,6 +65,32 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
         Assert.Equal($"{refusal}", (await EndAsync()).ReadOutputAs<string>());
     }
 
+    [Theory]
+    [InlineData("bug", "NullReferenceException")]
+    [InlineData("cluster's error", "no permission")]
+    [InlineData("caught refusal", "TryUpdateAsync")]
+    public async Task A_wide_ordinary_outcome_turns_no_mistake_into_a_refusal(string mistake, string cause)
+    {
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", context => PayAsync(context, DecideAsync)),
+            ReleaseDefaults.V0_11,
+            worker => worker
+                .AddOrdinaryOutcome<Exception>()
+                .AddOrdinaryOutcome<ActorClusterException>()
+                .AddOrdinaryOutcome<InvalidOperationException>());
+
+        await StartAsync();
+
+        Assert.Contains(cause, await ProblemAsync(WaitProblem.Stalled));
+
+        Task DecideAsync(AtomicCommit commit) => mistake switch
+        {
+            "bug" => commit.UpdateAsync<Shelf>("cups", shelf => [new Filled(shelf!.Left)]),
+            "cluster's error" => throw new ActorClusterException(ErrorCodes.PermissionDenied, "no permission"),
+            _ => Record.ExceptionAsync(() => commit.UpdateAsync<Shelf>("cups", _ => throw new InvalidOperationException())),
+        };
+    }
+
     [Fact]
     public async Task A_step_can_return_a_refusal_as_a_value()
     {

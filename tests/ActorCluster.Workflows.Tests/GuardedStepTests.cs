@@ -31,6 +31,36 @@ public sealed class GuardedStepTests : ServiceDeployments
         Assert.Null(await Cluster.Topics.GetAsync("seats"));
     }
 
+    [Fact]
+    public async Task A_wait_for_another_aggregate_s_ID_waits_for_its_fix()
+    {
+        await DeployAsync(ReleaseDefaults.V0_11, context => context.WaitUntilAsync<Seat>(new GuestId(1), _ => true));
+
+        await StartAsync();
+
+        Assert.Contains("a GuestId is not the ID of Seat", await ProblemAsync(WaitProblem.Stalled));
+    }
+
+    [Fact]
+    public async Task A_wait_keeps_the_guards_that_its_instance_began_with()
+    {
+        var began = await DeployAsync(ReleaseDefaults.V0_10, RunAsync);
+        await StartAsync();
+        await Clock.SettleAsync();
+        await began.StopAsync();
+
+        await DeployAsync(ReleaseDefaults.V0_11, RunAsync);
+        await Client.RaiseEventAsync("a", "go", true);
+
+        Assert.Null((await EndAsync()).FailureDetails);
+
+        static async Task RunAsync(TaskOrchestrationContext context)
+        {
+            await context.WaitForExternalEvent<bool>("go");
+            await context.WaitUntilAsync<Misspelled>("1", _ => true);
+        }
+    }
+
     [Theory]
     [InlineData(ReleaseDefaults.V0_10, "commit", false)]
     [InlineData(ReleaseDefaults.V0_10, "decision", false)]

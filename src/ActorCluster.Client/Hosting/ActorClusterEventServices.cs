@@ -66,15 +66,15 @@ public static class ActorClusterEventServices
     /// <typeparam name="TException">The exception's class, or a base class. Use one of your own, which no bug throws.</typeparam>
     /// <param name="services">The host's services.</param>
     /// <param name="status">The HTTP status that <c>UseActorClusterErrors</c> gives it with those defaults, from 400 to 499.</param>
-    /// <exception cref="ArgumentException">The class is <see cref="Exception"/> or <see cref="SystemException"/>.</exception>
+    /// <exception cref="ArgumentException">The class covers each bug, or is an error of the cluster.</exception>
     public static IServiceCollection AddRefusal<TException>(this IServiceCollection services, int status = DeclaredRefusal.UsualStatus)
         where TException : Exception
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(status, 400);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(status, 499);
-        if (typeof(TException).IsAssignableFrom(typeof(NullReferenceException)))
+        if (!DeclaredRefusal.Suits(typeof(TException)))
         {
-            throw new ArgumentException($"{typeof(TException).Name} would turn bugs into refusals: declare a class of your own");
+            throw new ArgumentException($"{typeof(TException).Name} would turn bugs or outages into refusals: declare a class of your own");
         }
 
         return services.AddSingleton(new DeclaredRefusal(typeof(TException), status));

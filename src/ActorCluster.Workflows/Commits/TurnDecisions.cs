@@ -74,6 +74,8 @@ internal sealed class TurnDecisions(
     /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
     protected override async Task<DecisionAttempt> DecideAsync()
     {
+        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
+        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
         var decisions = _steps.Select(step => DecideAsync(step.Action, step.Input));
         _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(look => LookAsync(look.Action, look.Wait)))).ConfigureAwait(false);
         return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
@@ -101,8 +103,6 @@ internal sealed class TurnDecisions(
 
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
-        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
-        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
         var headers = CommitChecks.HeadersOf(step);
         var (commit, result, attempt) = await RunAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
         if (attempt.Cause is not null)

@@ -48,7 +48,7 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
 
         async Task<Look> LookAsync(AtomicCommit commit)
         {
-            var state = await commit.LoadAsync<T>(key).ConfigureAwait(false);
+            var state = await commit.LoadAsync<T>(id).ConfigureAwait(false);
             var version = commit.Loads!.Find<T>(topic, key)!.Version;
             if (!condition(state))
             {

@@ -97,6 +97,7 @@ public sealed class DeclaredRefusalTests : ProductHost
     public void A_refusal_needs_a_class_that_no_bug_throws_and_a_client_error_s_status()
     {
         Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRefusal<Exception>());
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRefusal<OutcomeUnknownException>());
         Assert.Throws<ArgumentOutOfRangeException>(() => new ServiceCollection().AddRefusal<SoldOutException>(status: 500));
     }
 }

@@ -10,6 +10,10 @@ internal sealed record DeclaredRefusal(Type Class, int? Status)
 {
     /// <summary>Not 409, which says that the same request may succeed when it is sent again.</summary>
     public const int UsualStatus = 422;
+
+    /// <summary>A class that covers each bug, or the cluster's own errors, would turn those into refusals.</summary>
+    public static bool Suits(Type exception) =>
+        !exception.IsAssignableFrom(typeof(NullReferenceException)) && !exception.IsAssignableTo(typeof(ActorClusterException));
 }
 
 /// <summary>The refusals that a host has declared. It sets them before its client is used.</summary>

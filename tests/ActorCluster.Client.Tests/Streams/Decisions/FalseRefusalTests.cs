@@ -1,0 +1,105 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Streams.Decisions;
+
+/// <summary>Failures that must not pass for a decision's refusal, and the reverse.</summary>
+public sealed class FalseRefusalTests : ProductHost
+{
+    private readonly ActorClusterException _denied = new(ErrorCodes.PermissionDenied, "no permission");
+
+    protected override ReleaseDefaults Defaults => ReleaseDefaults.V0_11;
+
+    [Fact]
+    public async Task A_refusal_that_cannot_be_confirmed_is_not_thrown()
+    {
+        var hasDecided = false;
+        using var client = ClientThatAwaits(() => hasDecided ? throw _denied : Task.CompletedTask);
+
+        var failure = await Record.ExceptionAsync(() => client.CommitAsync(async commit =>
+        {
+            await commit.LoadAsync<Product>("a");
+            await commit.LoadAsync<Product>("b");
+            hasDecided = true;
+            throw new SoldOutException();
+        }));
+
+        Assert.Same(_denied, failure);
+    }
+
+    [Theory]
+    [InlineData(true, ErrorCodes.PermissionDenied)]
+    [InlineData(false, ErrorCodes.Refused)]
+    public async Task The_outage_of_a_load_is_not_the_code_s_fault_if_refusals_are_declared(bool areRequired, string code)
+    {
+        using var client = ClientThatAwaits(() => throw _denied);
+        var commit = CommitOf(client, new() { AreRequired = areRequired });
+
+        var attempt = await commit.OutcomeOfAsync(commit.FillAsync(filled => filled.LoadAsync<Product>("a")));
+
+        Assert.Equal(code, attempt.Code);
+    }
+
+    [Fact]
+    public async Task A_load_that_fails_with_a_declared_class_is_no_value()
+    {
+        var reads = 0;
+        using var client = ClientThatAwaits(() => ++reads == 1 ? throw new SoldOutException() : Task.CompletedTask);
+        var commit = CommitOf(client, Declaring<SoldOutException>());
+
+        await Assert.ThrowsAsync<SoldOutException>(() => commit.TryUpdateAsync("cup", Product.Add(1)));
+    }
+
+    [Fact]
+    public async Task A_missing_await_is_no_refusal_although_a_base_class_of_its_error_is_declared()
+    {
+        var response = new TaskCompletionSource();
+        using var client = ClientThatAwaits(() => response.Task);
+        var refusals = Declaring<InvalidOperationException>();
+        var commit = CommitOf(client, refusals);
+
+        var failure = await Assert.ThrowsAnyAsync<InvalidOperationException>(() => commit.FillAsync(filled =>
+        {
+            _ = filled.LoadAsync<Product>("cup");
+            return Task.CompletedTask;
+        }));
+        response.SetResult();
+
+        Assert.Null(refusals.Find(failure));
+    }
+
+    [Fact]
+    public void A_subclass_of_a_declared_refusal_is_one() =>
+        Assert.NotNull(Declaring<ArithmeticException>().Find(new OverflowException()));
+
+    [Theory]
+    [InlineData("host")]
+    [InlineData("workflow")]
+    public async Task A_caught_refusal_dooms_no_commit_under_earlier_defaults(string whose)
+    {
+        using var earlier = NewInstance();
+        if (whose == "workflow")
+        {
+            AppendGuard.BeginWork(GuardLevel.Registered);
+        }
+
+        await (whose == "host" ? earlier : Cluster).CommitAsync(async commit =>
+        {
+            await Record.ExceptionAsync(() => commit.UpdateAsync("cup", Product.Take(1)));
+            await commit.UpdateAsync("backorders", Product.Add(1));
+        });
+
+        Assert.Equal(1, await LeftAsync("backorders"));
+    }
+
+    private static Refusals Declaring<TException>() => new() { Declared = [new(typeof(TException), Status: null)], AreRequired = true };
+
+    private static AtomicCommit CommitOf(ActorClusterClient client, Refusals refusals) =>
+        new() { Loads = new(client.Calls, CancellationToken.None) { Refusals = refusals } };
+
+    private ActorClusterClient ClientThatAwaits(Func<Task> afterRead) =>
+        new RecordedRequests(Host) { Responding = name => name == "ReadStreams" ? afterRead() : Task.CompletedTask }.NewClient();
+}
