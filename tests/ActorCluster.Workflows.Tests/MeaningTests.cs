@@ -48,6 +48,23 @@ public sealed class MeaningTests : ServiceDeployments
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, null), (end.RuntimeStatus, end.SerializedCustomStatus));
     }
 
+    [Fact]
+    public async Task An_infinite_timer_ends_with_its_token()
+    {
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", async context =>
+            {
+                using var end = new CancellationTokenSource();
+                var timer = context.CreateTimer(Timeout.InfiniteTimeSpan, end.Token);
+                end.Cancel();
+                await Task.WhenAny(timer);
+                return timer.IsCanceled;
+            }),
+            ReleaseDefaults.V0_11);
+
+        Assert.True((await EndAsync(await StartAsync())).ReadOutputAs<bool>());
+    }
+
     [Theory]
     [InlineData("bob")]
     [InlineData("Ann")]

@@ -223,6 +223,23 @@ public sealed class StateWaitTests : ServiceDeployments
     }
 
     [Fact]
+    public async Task A_cancel_spares_a_wait_of_cleanup_that_has_already_begun()
+    {
+        await DeployAsync(async context =>
+        {
+            await context.CleanUpAsync(() => AwaitAndStepAsync(context));
+            return 0;
+        });
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+        await FillAsync(10);
+
+        Assert.Equal("full", Steps);
+    }
+
+    [Fact]
     public async Task A_bug_in_a_later_look_waits_for_its_fix_and_leaves_the_history_alone()
     {
         var broken = await DeployAsync(context =>
