@@ -96,7 +96,9 @@ public sealed class SameAsSdkTests
             _now = _now.AddDays(1);
             var start = new P.ExecutionStartedEvent
             {
-                Name = "flow", Input = $"{seed}", OrchestrationInstance = new() { InstanceId = "a", ExecutionId = "e" },
+                Name = "flow",
+                Input = $"{seed}",
+                OrchestrationInstance = new() { InstanceId = "a", ExecutionId = "e" },
             };
             List<P.HistoryEvent> events = _past.Count == 0
                 ? [new() { ExecutionStarted = start }]
