@@ -121,7 +121,10 @@ public sealed class ServiceStopTests : IAsyncLifetime
         builder.Services.AddSingleton<Template::Bank>(_bank);
         add?.Invoke(builder.Services);
         _app = builder.Build();
-        _app.MapGet("/orders/{id}/changes", Template::OrderChanges.FollowAsync);
+
+        // ASP.NET Core's analyzer of routes crashes if the call itself names a method of another assembly.
+        Delegate follow = Template::OrderChanges.FollowAsync;
+        _app.MapGet("/orders/{id}/changes", follow);
         _app.MapGet("/hang", (CancellationToken aborted) =>
         {
             _requestHangs.SetResult();
