@@ -243,6 +243,7 @@ public sealed class BankOutageTests : IAsyncLifetime
     public async Task A_call_with_a_fallback_follows_its_retry_options(string kind, int calls, string error)
     {
         var minute = TimeSpan.FromMinutes(1);
+        _host.Clock.AllowsFailures = true;
         _bank.Respond = Down;
         _retries = kind switch
         {
