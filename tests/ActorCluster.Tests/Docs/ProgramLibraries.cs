@@ -9,7 +9,10 @@ internal sealed class ProgramLibraries(string host, IEnumerable<string> referenc
 {
     /// <summary>Each example has a class Program. The packages hide the other libraries from a project's compiler.</summary>
     private static readonly string[] Hidden =
-        ["ActorCluster.TemplateShop", "ActorCluster.Wallet", "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async"];
+    [
+        "ActorCluster.Billing", "ActorCluster.TemplateShop", "ActorCluster.Wallet",
+        "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async",
+    ];
 
     public static ProgramLibraries OfTests { get; } = new(
         Path.Combine(AppContext.BaseDirectory, typeof(ProgramLibraries).Assembly.GetName().Name!),
