@@ -132,11 +132,14 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
         var receiver = new GroupReceiver(new GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
-        using var runner = new HandlerRunner(
-            received, commit => Task.FromResult(commit.Put("k", "v")), next: null, new(Log, "t", "g"), TimeProvider.System, default);
         WorkProblem? obstacle = null;
+        using var runner = new HandlerRunner(
+            received, commit => Task.FromResult(commit.Put("k", "v")), next: null, new(Log, "t", "g"), TimeProvider.System, default)
+        {
+            Report = reported => obstacle = reported,
+        };
 
-        await runner.RunAsync(reported => obstacle = reported);
+        await runner.RunAsync();
 
         Assert.Equal(["commit", "release"], node.Calls);
         Assert.Contains(cause, obstacle?.Text);

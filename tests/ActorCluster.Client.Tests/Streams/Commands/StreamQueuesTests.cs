@@ -12,9 +12,11 @@ public sealed class StreamQueuesTests
     [Fact]
     public async Task A_turn_that_hangs_ends_by_itself()
     {
-        using var hanging = await _queues.EnterAsync(s_cup, TimeProvider.System, default);
+        using var end = new CancellationTokenSource();
+        await _queues.EnterAsync(s_cup, TimeProvider.System, default);
 
-        (await _queues.EnterAsync(s_cup, TimeProvider.System, default)).Dispose();
+        await _queues.EnterAsync(s_cup, TimeProvider.System, end.Token);
+        await end.CancelAsync();
 
         Assert.False(_queues.IsBusy(s_cup));
     }
@@ -23,7 +25,7 @@ public sealed class StreamQueuesTests
     public async Task A_caller_that_gives_up_leaves_all_its_queues()
     {
         List<StreamName> bowl = [new(null, "products", "bowl")];
-        using var first = await _queues.EnterAsync(s_cup, TimeProvider.System, default);
+        await _queues.EnterAsync(s_cup, TimeProvider.System, default);
         using var givingUp = new CancellationTokenSource();
         var second = _queues.EnterAsync([.. s_cup, .. bowl], TimeProvider.System, givingUp.Token);
         Assert.True(_queues.IsBusy(bowl));

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Commands;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Decisions;
@@ -140,6 +141,22 @@ public sealed class CommitDecisionTests : ProductHost
                 await Cluster.Keys.PutAsync("elsewhere", "");
             }
         }
+    }
+
+    [Fact]
+    public async Task A_commit_that_has_lost_ends_its_turn_when_it_returns()
+    {
+        var runs = 0;
+
+        await Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", Product.Add(100));
+            await (++runs == 1 ? AddElsewhereAsync(("cup", 1)) : Task.CompletedTask);
+        });
+
+        var calls = ((ActorClusterClient)Cluster).Calls.Pinned();
+        Assert.Equal(2, runs);
+        Assert.False(StreamQueues.Of(calls).IsBusy([new(calls.Space, "products", "cup")]));
     }
 
     [Fact]
