@@ -1,19 +1,14 @@
 using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Topics.Streams.Decisions;
-using static ActorCluster.Client.Topics.EventWire;
-using P = ActorCluster.Client.Wire.Commits;
 
 namespace ActorCluster.Client;
 
-/// <content>Decisions on aggregates, whose events join the commit.</content>
+/// <content>The calls that decide on aggregates, and the code that makes them.</content>
 public sealed partial class AtomicCommit
 {
-    private HashSet<(string Topic, string Key, string RequestId)>? _requests;
-
     /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
     internal Type? UpdatedWithoutRequestId { get; private set; }
 
@@ -184,72 +179,5 @@ public sealed partial class AtomicCommit
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
         RequireOwnScope();
         return (loads, topic, key);
-    }
-
-    private async Task<T?> DecideAsync<T>(
-        CommitLoads loads, string topic, object id, string key, string? requestId, Func<T?, IEnumerable<object>>? decide)
-        where T : class
-    {
-        AggregateGuard.CheckUse<T>(loads.Calls, topic);
-        AggregateGuard.CheckId<T>(loads.Calls, id);
-        var earlier = EventsOfStream(topic, key, headers: null);
-        var (stream, state) = await StateOfAsync<T>(loads, topic, key, earlier).ConfigureAwait(false);
-        var isRepeat = requestId is not null
-            && (stream.Requests.Contains(requestId) || _requests?.Contains((topic, key, requestId)) == true);
-        if (decide is null || isRepeat)
-        {
-            return state;
-        }
-
-        // The decision may have changed its object, so the result is a new one even without events.
-        object[] decided = [.. decide(state)];
-        if (decided.Length == 0)
-        {
-            return await loads.StateAfterAsync(topic, key, stream, earlier).ConfigureAwait(false);
-        }
-
-        AggregateType<T>.Instance.RequireMethodsFor(decided);
-        var batch = StreamEvents.BatchOf(topic, key, stream.Version, decided);
-        NewEvent[] events = HeadersOfParts?.Invoke() is { } headers ? [.. batch.Events.Select(headers.AddTo)] : [.. batch.Events];
-        RecentRequests.Mark(events, requestId);
-        var after = await loads.StateAfterAsync(topic, key, stream, [.. earlier, .. events]).ConfigureAwait(false);
-        AddBatch(batch with { Events = events, IsChecked = true });
-        DecidedStreams.Add(new(loads.Calls.Space, topic, key));
-        if (requestId is null)
-        {
-            UpdatedWithoutRequestId = typeof(T);
-        }
-        else
-        {
-            (_requests ??= []).Add((topic, key, requestId));
-        }
-
-        return after;
-    }
-
-    private async Task<(FoldedStream<T> Stream, T? State)> StateOfAsync<T>(
-        CommitLoads loads, string topic, string key, List<NewEvent> earlier)
-        where T : class
-    {
-        if (loads.Find<T>(topic, key) is { } known)
-        {
-            return (known, await loads.StateAfterAsync(topic, key, known, earlier).ConfigureAwait(false));
-        }
-
-        var (stream, state) = await loads.LoadAsync<T>(topic, key).ConfigureAwait(false);
-        Add((request, _) => RequireVersion(request, topic, key, stream.Version));
-        LoadCount++;
-        _origins.Add(loads.Calls.Origin, "stream", key);
-        _origins.AddLog(stream.LogId, key);
-        return (stream, earlier.Count == 0 ? state : await loads.StateAfterAsync(topic, key, stream, earlier).ConfigureAwait(false));
-    }
-
-    /// <summary>An append at that version is the same condition, and does not count toward the limit on conditions.</summary>
-    private void RequireVersion(P.CommitRequest request, string topic, string key, long version)
-    {
-        if (!_batches.Exists(batch => AppendsTo(batch, topic) && batch.ExpectedVersions?.GetValueOrDefault(key, -1) == version))
-        {
-            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version });
-        }
     }
 }

@@ -38,7 +38,12 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
     protected abstract Task<DecisionAttempt> SendAsync();
 
     protected CommitLoads? NewLoads(Refusals? refusals = null) =>
-        calls is null ? null : new(calls, cancellation) { Refusals = refusals ?? Refusals.Of(calls), Claim = _claim };
+        calls is null ? null : new(calls, cancellation)
+        {
+            Refusals = refusals ?? Refusals.Of(calls),
+            Claim = _claim,
+            IsRepeated = Number > 1 || EarlierLosses.Count > 0,
+        };
 
     protected sealed override async Task<DecisionAttempt> AttemptAsync()
     {

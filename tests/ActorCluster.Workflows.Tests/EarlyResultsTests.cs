@@ -46,7 +46,7 @@ public sealed class EarlyResultsTests
         var sent = EarlyResults.TrySendAsync(unused.Intercept(new Node(response)), _turns, new() { CompletionToken = "a" }, default);
         if (_sdk.Reader.TryRead(out var early))
         {
-            _turns.End(early.CompletionToken, new());
+            _turns.End(early.CompletionToken, new(Turn: new()));
         }
 
         return await sent;

@@ -38,7 +38,7 @@ public sealed class TurnFeedTests
 
         Action release = outcome switch
         {
-            "the early turn ends" => () => _feed.Early.End(early, new()),
+            "the early turn ends" => () => _feed.Early.End(early, new(Turn: new())),
             "the early turn hangs" => _timer.Fire,
             _ => () => _node.Items.Writer.Complete(),
         };

@@ -107,6 +107,7 @@ public static class ActorClusterClientServices
         state.Get<HandlerLoads.Rules>().RefusesOwnErasure = defaults.RefusesOwnErasure;
         state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
         state.Get<Refusals>().AreRequired = defaults.DeclaresRefusals;
+        state.Get<UnreadStates>().AreOn = defaults.DecidesWithoutRead;
         state.Get<DecisionFaults>().AreOn = defaults.RepeatsDecisionsInFaultMode;
         var registered = provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class));
         state.Get<AppendGuard>().TurnOn(defaults.Guards, registered);

@@ -102,4 +102,6 @@ internal static class LogKind
     public const int StateWaits = 2130; // a worker's response that has looked at the state of a stream
     public const int StartAnew = 2131; // replaces an instance only if that has ended without a problem
     public const int KeepCanceled = 2132; // a service's period that also covers its canceled instances
+    public const int RequireStreamEnd = 2160; // a stream's condition that also names the offset of its last event
+    public const int ShortDecisions = 2161; // a worker's response with such a condition, or with the turn after its commit
 }

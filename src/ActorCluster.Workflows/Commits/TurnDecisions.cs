@@ -44,6 +44,10 @@ internal sealed class TurnDecisions(
     private bool _mayWait;
     private bool _isDecided;
 
+    /// <summary>The response's only action and its result, if that is a decision whose commit will be sent; otherwise null.</summary>
+    public (P.OrchestratorAction Action, string? Result)? OnlyCommit =>
+        _isDecided && _outcomes is [{ IsCommit: true } only] && response.Actions is [var action] ? (action, only.Result) : null;
+
     protected override string Name =>
         $"step {_steps.Select(step => step.Action.Name).Concat(_looks.Select(look => look.Wait.Topic)).Min(StringComparer.Ordinal)}";
 
@@ -112,8 +116,15 @@ internal sealed class TurnDecisions(
 
         var problem = await CommitChecks.ProblemOfAsync(commit, headers, _calls, Cancellation).ConfigureAwait(false);
         var input = "";
-        problem ??= TryWrite(result, written => input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written)));
-        return new(step.Name, () => step.Input = problem is null ? input : CommitChecks.InputThatFails(problem));
+        string? recorded = null;
+        problem ??= TryWrite(result, written =>
+        {
+            recorded = written;
+            input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written));
+        });
+        return problem is null
+            ? new(step.Name, () => step.Input = input) { IsCommit = true, Result = recorded }
+            : new(step.Name, () => step.Input = CommitChecks.InputThatFails(problem));
     }
 
     private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
@@ -215,5 +226,11 @@ internal sealed class TurnDecisions(
     /// <param name="WriteToAction">Puts the outcome into the response.</param>
     /// <param name="Outdated">Null unless the function has thrown on states that did not hold together.</param>
     /// <param name="Bug">Null unless it has thrown an exception that needs a fix.</param>
-    private sealed record Outcome(string Step, Action WriteToAction, DecisionAttempt? Outdated = null, Exception? Bug = null);
+    private sealed record Outcome(string Step, Action WriteToAction, DecisionAttempt? Outdated = null, Exception? Bug = null)
+    {
+        /// <summary>Whether the step gets <see cref="Result"/> if the cluster applies its commit.</summary>
+        public bool IsCommit { get; init; }
+
+        public string? Result { get; init; }
+    }
 }

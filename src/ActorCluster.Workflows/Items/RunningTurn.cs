@@ -15,10 +15,16 @@ internal sealed record ThrownByCode(Exception Exception, bool IsNew);
 internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     : HeldItem(token, (int?)request.Properties.GetValueOrDefault(WorkerProtocol.Defaults)?.NumberValue ?? 0)
 {
+    /// <summary>A longer replay takes more time than the entry that it would save.</summary>
+    private const int MaxBytesOfReceived = 64 << 10;
+
     public static new RunningTurn? Current => HeldItem.Current as RunningTurn;
 
     /// <summary>It has no past events if the SDK fetches them, which it never does after a cancel or with the new defaults.</summary>
     public P.OrchestratorRequest Request => request;
+
+    /// <summary>The request before any interceptor has changed it; null if no turn can run early after this one.</summary>
+    public P.OrchestratorRequest? Received { get; private set; }
 
     public string InstanceId => request.InstanceId;
 
@@ -48,4 +54,14 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
 
     /// <summary>A response may be sent in chunks, or again.</summary>
     public bool IsFailureLogged { get; set; }
+
+    /// <summary>Call it when the turn arrives.</summary>
+    public void KeepReceived()
+    {
+        var isWhole = request is { RequiresHistoryStreaming: false, NewEvents: [{ OrchestratorStarted: not null }, ..] };
+        if (Defaults.RunsTurnAfterDecisionEarly && isWhole && request.CalculateSize() <= MaxBytesOfReceived)
+        {
+            Received = request.Clone();
+        }
+    }
 }

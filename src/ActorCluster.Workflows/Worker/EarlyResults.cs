@@ -6,7 +6,7 @@ using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
 
-/// <summary>Sends an activity's result together with its early turn, which the Durable Task protocol cannot.</summary>
+/// <summary>Sends a response together with the turns that have run early after it, which the Durable Task protocol cannot.</summary>
 internal static class EarlyResults
 {
     private const int MaxResponseBytes = 64 << 10;
@@ -22,18 +22,27 @@ internal static class EarlyResults
     /// <exception cref="RpcException">The result was refused, or no node is available.</exception>
     public static async Task<bool> TrySendAsync(CallInvoker invoker, EarlyTurns turns, P.ActivityResponse result, CallOptions options)
     {
-        if (!IsSmall(result) || await turns.RunAfterAsync(result).ConfigureAwait(false) is not { } early || !IsSmall(early.Turn))
+        if (!IsSmall(result) || await turns.RunAfterAsync(result).ConfigureAwait(false) is not { } early)
         {
             return false;
         }
 
-        var completion = new Completion
+        var completion = new Completion { Activity = result.ToByteString(), EarlyBasis = early.Basis, EarlyUnixMs = early.UnixMs };
+        return await TrySendAsync(invoker, turns, completion, early.Responses, options).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds the responses to a completion. Returns false if the item's own response must be sent alone.</summary>
+    /// <inheritdoc cref="TrySendAsync(CallInvoker, EarlyTurns, P.ActivityResponse, CallOptions)" path="/exception"/>
+    public static async Task<bool> TrySendAsync(
+        CallInvoker invoker, EarlyTurns turns, Completion completion, TurnResponses responses, CallOptions options)
+    {
+        if (!IsSmall(responses.Turn))
         {
-            Activity = result.ToByteString(),
-            Turn = early.Turn.ToByteString(),
-            EarlyBasis = early.Basis,
-            EarlyUnixMs = early.UnixMs,
-        };
+            return false;
+        }
+
+        completion.Turn = responses.Turn.ToByteString();
+        completion.TurnAfterCommit = responses.Following is { } next && IsSmall(next) ? next.ToByteString() : ByteString.Empty;
         CompletionStatus status;
         try
         {

@@ -6,8 +6,17 @@ using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
 
+/// <summary>What a worker has made of a turn.</summary>
+/// <param name="Turn">The response.</param>
+/// <param name="Following">The response to the turn after its decision; null for none. See <see cref="FollowingTurns"/>.</param>
+internal sealed record TurnResponses(P.OrchestratorResponse Turn, P.OrchestratorResponse? Following = null)
+{
+    /// <summary>For a turn after a decision: see <see cref="FollowingTurns.IsPlain"/>.</summary>
+    public bool IsPlain { get; init; }
+}
+
 /// <summary>The response to an early turn, the history that the node has named for it, and the time that its code has seen.</summary>
-internal sealed record EarlyResponse(P.OrchestratorResponse Turn, ByteString Basis, long UnixMs);
+internal sealed record EarlyResponse(TurnResponses Responses, ByteString Basis, long UnixMs);
 
 /// <summary>
 /// Runs the turn after an activity before the activity's result is sent, so that both take one call and one log entry. Giving up is
@@ -28,6 +37,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
     private static readonly TimeSpan MaxOverdueTime = TimeSpan.FromSeconds(5);
 
     private const string TokenPrefix = "early-";
+    private const string FollowerPrefix = TokenPrefix + "following-";
 
     /// <summary>By the activity's completion token.</summary>
     private readonly ConcurrentDictionary<string, Prepared> _prepared = [];
@@ -46,6 +56,19 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
 
     /// <summary>The token of the item whose response takes a turn to the cluster: for an early turn, that of its activity.</summary>
     public static string CarrierOf(string token) => IsEarly(token) ? token[TokenPrefix.Length..] : token;
+
+    /// <summary>The token of the turn after a turn's decision.</summary>
+    public static string FollowerOf(string token) => FollowerPrefix + token;
+
+    public static bool IsFollower(string token) => token.StartsWith(FollowerPrefix, StringComparison.Ordinal);
+
+    /// <summary>A step's result in the turn that begins with an event. The code must see what later replays will: UTF-8.</summary>
+    public static P.HistoryEvent ResultAt(P.HistoryEvent start, int step, string? result) => new()
+    {
+        EventId = start.EventId,
+        Timestamp = start.Timestamp,
+        TaskCompleted = new() { TaskScheduledId = step, Result = result is null ? null : ByteString.CopyFromUtf8(result).ToStringUtf8() },
+    };
 
     public void Prepare(P.WorkItem turn, ByteString basis) =>
         _prepared[turn.CompletionToken] = new(turn.OrchestratorRequest, basis, time.GetTimestamp());
@@ -85,23 +108,34 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
         }
 
         var elapsed = time.GetElapsedTime(prepared.ReceivedAt);
-        var token = TokenPrefix + result.CompletionToken;
-        if (elapsed > MaxActivityTime || TryBegin(token) is not { } response)
+        if (elapsed > MaxActivityTime)
         {
             return null;
         }
 
-        var unixMs = AddResult(prepared.Turn, result, elapsed);
-        if (!sdk.TryWrite(new() { CompletionToken = token, OrchestratorRequest = prepared.Turn }))
+        // The code must see what later replays will: whole milliseconds.
+        var start = prepared.Turn.NewEvents[0];
+        var unixMs = (start.Timestamp.ToDateTimeOffset() + elapsed).ToUnixTimeMilliseconds();
+        start.Timestamp = Timestamp.FromDateTimeOffset(DateTimeOffset.FromUnixTimeMilliseconds(unixMs));
+        prepared.Turn.NewEvents.Add(ResultAt(start, result.TaskId, result.Result));
+        var responses = await RunAsync(TokenPrefix + result.CompletionToken, prepared.Turn).ConfigureAwait(false);
+        return responses is null ? null : new(responses, prepared.Basis, unixMs);
+    }
+
+    /// <summary>Runs a turn that no node has handed out. Returns null if no slot is free, or the turn has not responded in time.</summary>
+    public Task<TurnResponses?> RunAsync(string token, P.OrchestratorRequest turn)
+    {
+        var responses = TryBegin(token);
+        if (responses is not null && !sdk.TryWrite(new() { CompletionToken = token, OrchestratorRequest = turn }))
         {
             End(token, response: null);
         }
 
-        return await response.ConfigureAwait(false) is { } turn ? new(turn, prepared.Basis, unixMs) : null;
+        return responses ?? Task.FromResult<TurnResponses?>(null);
     }
 
     /// <summary>Notes the end of any item. The response is null unless the item is a turn that has run.</summary>
-    public void End(string token, P.OrchestratorResponse? response)
+    public void End(string token, TurnResponses? response)
     {
         Running? early;
         lock (_lock)
@@ -114,22 +148,6 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
         PassWaiting(needsSlot: true);
         early?.Timer.Dispose();
         early?.Response.TrySetResult(response);
-    }
-
-    /// <summary>Returns the turn's time. The code must see what later replays will: whole milliseconds, and a result in UTF-8.</summary>
-    private static long AddResult(P.OrchestratorRequest turn, P.ActivityResponse result, TimeSpan elapsed)
-    {
-        var start = turn.NewEvents[0];
-        var unixMs = (start.Timestamp.ToDateTimeOffset() + elapsed).ToUnixTimeMilliseconds();
-        start.Timestamp = Timestamp.FromDateTimeOffset(DateTimeOffset.FromUnixTimeMilliseconds(unixMs));
-        var value = result.Result is { } text ? ByteString.CopyFromUtf8(text).ToStringUtf8() : null;
-        turn.NewEvents.Add(new P.HistoryEvent
-        {
-            EventId = start.EventId,
-            Timestamp = start.Timestamp,
-            TaskCompleted = new() { TaskScheduledId = result.TaskId, Result = value },
-        });
-        return unixMs;
     }
 
     private void PassWaiting(bool needsSlot)
@@ -156,7 +174,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
         }
     }
 
-    private Task<P.OrchestratorResponse?>? TryBegin(string token)
+    private Task<TurnResponses?>? TryBegin(string token)
     {
         lock (_lock)
         {
@@ -165,14 +183,14 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
                 return null;
             }
 
-            var response = new TaskCompletionSource<P.OrchestratorResponse?>();
+            var response = new TaskCompletionSource<TurnResponses?>();
             _running[token] = new(response, time.CreateTimer(_ => GiveUp(token, response), null, MaxTurnTime, MaxOverdueTime));
             return response.Task;
         }
     }
 
     /// <summary>The first call lets the result go alone, and the second frees the slot.</summary>
-    private void GiveUp(string token, TaskCompletionSource<P.OrchestratorResponse?> response)
+    private void GiveUp(string token, TaskCompletionSource<TurnResponses?> response)
     {
         if (!response.TrySetResult(null))
         {
@@ -180,7 +198,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
         }
     }
 
-    private sealed record Running(TaskCompletionSource<P.OrchestratorResponse?> Response, ITimer Timer);
+    private sealed record Running(TaskCompletionSource<TurnResponses?> Response, ITimer Timer);
 
     private sealed record Prepared(P.OrchestratorRequest Turn, ByteString Basis, long ReceivedAt);
 }

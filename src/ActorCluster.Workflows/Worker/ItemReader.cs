@@ -54,7 +54,11 @@ internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork 
 
             if (!work.IsStopping)
             {
-                work.Add(Current);
+                if (work.Add(Current) is RunningTurn held && !EarlyTurns.IsFollower(held.Token))
+                {
+                    held.KeepReceived();
+                }
+
                 return true;
             }
 

@@ -28,6 +28,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     private const int MaxResponseBytes = 64 << 20;
 
     private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(channel.Invoker);
+    private readonly FollowingTurns _following = new();
 
     /// <summary>Those of the current stream.</summary>
     private volatile EarlyTurns? _early;
@@ -132,7 +133,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
                 }
                 else if (request is P.OrchestratorResponse response && work.Find(token) is RunningTurn turn)
                 {
-                    await CompleteAsync(turn, response, SendAsync, context.Options.CancellationToken).ConfigureAwait(false);
+                    await CompleteAsync(turn, response, SendAsync, context.Options).ConfigureAwait(false);
                 }
                 else if (!EarlyTurns.IsEarly(token))
                 {
@@ -153,10 +154,17 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     }
 
     /// <summary>An early turn must not hold back its activity's result. If it would have to wait, an ordinary turn follows.</summary>
-    private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CancellationToken cancellation)
+    private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CallOptions options)
     {
+        if (EarlyTurns.IsFollower(turn.Token))
+        {
+            EndFollower(turn, response);
+            return;
+        }
+
         Review.Review(turn, response, work.Stalls);
         var isEarly = EarlyTurns.IsEarly(turn.Token);
+        var cancellation = options.CancellationToken;
         using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, channel.Calls, cancellation);
         var isDecided = true;
         if (decisions is not null)
@@ -165,12 +173,40 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             isDecided = await decisions.TryRunAsync(mayWait: !isEarly).ConfigureAwait(false);
         }
 
-        _early?.End(turn.Token, isDecided ? response : null);
-        if (!isEarly)
+        var early = EarlyTurnsFor(options);
+        var responses = new TurnResponses(response);
+        if (early is not null && decisions?.OnlyCommit is var (commit, result))
+        {
+            responses = new(response, await _following.RunAfterAsync(early, turn, commit, result).ConfigureAwait(false));
+        }
+
+        _early?.End(turn.Token, isDecided ? responses : null);
+        if (isEarly)
+        {
+            return;
+        }
+
+        if (responses.Following is null
+            || !await EarlyResults.TrySendAsync(channel.Invoker, early!, new(), responses, options).ConfigureAwait(false))
         {
             await send().ConfigureAwait(false);
         }
     }
+
+    /// <summary>The decision's result is not stored yet, so a failure after it is neither logged nor sent.</summary>
+    private void EndFollower(RunningTurn turn, P.OrchestratorResponse response)
+    {
+        if (FollowingTurns.IsPlain(turn, response))
+        {
+            Review.Review(turn, response, work.Stalls);
+        }
+
+        _early?.End(turn.Token, new(response) { IsPlain = FollowingTurns.IsPlain(turn, response) });
+    }
+
+    /// <summary>Null if a response must go alone. Headers that the application has added are meant for the SDK's own method.</summary>
+    private EarlyTurns? EarlyTurnsFor(CallOptions options) =>
+        !work.IsStopping && options.Headers is not { Count: > 0 } && _early is { AreRefused: false } early ? early : null;
 
     private async Task CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
@@ -190,9 +226,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         }
 
         Review.Review(work.Find(result.CompletionToken) as RunningActivity, result);
-
-        // Headers that the application has added are meant for the SDK's own method.
-        var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
+        var early = EarlyTurnsFor(options);
         if (early is null || !await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false))
         {
             await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);

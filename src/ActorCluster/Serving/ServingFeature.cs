@@ -22,8 +22,10 @@ internal sealed class ServingFeature : ServedFeature
         var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins) { Audit = audit };
         var maxBytes = replica.Settings.Requests.MaxBytes;
         var uploads = new Uploads(replica.Node.Uploads, replica.Log.Requests.Throttle, replica.UpkeepTime);
-        replica.Services.Add(
-            new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, uploads, maxBytes, make => make(replica)));
+        replica.Services.Add(new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, uploads, maxBytes, make => make(replica))
+        {
+            IsSureOfFormat = format => replica.Formats.IsSureOf(format),
+        });
     }
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(

@@ -38,18 +38,17 @@ public sealed class OrderCostTests : IAsyncLifetime
 
     [Fact]
     public Task An_order_takes_this_work_from_its_command_to_its_paid_row() => AssertCostAsync(PayOrderAsync, """
-        9 calls
-          2 /TaskHubSidecarService/CompleteOrchestratorTask
-          1 /actorcluster.commits.Commits/Commit
-          1 /actorcluster.topics.Topics/Publish
-          3 /actorcluster.topics.Topics/ReadStreams
+        6 calls
+          1 /TaskHubSidecarService/CompleteOrchestratorTask
+          2 /actorcluster.commits.Commits/Commit
+          1 /actorcluster.topics.Topics/ReadStreams
           1 /actorcluster.topics.Topics/Receive
           1 /actorcluster.workflows.Workers/CompleteWork
-        6 log entries
-          3 CompleteWork
-          1 Publish
+        5 log entries
+          2 CompleteWork
           1 ReceiveEvents
           1 RequireKeys + RequireDelivery + SettleEvents + RequireStreamVersion + StartWorkflow + ReceiveEvents
+          1 RequireKeys + RequireStreamVersion + Publish
         8 SQL statements
           2 BEGIN
           2 COMMIT

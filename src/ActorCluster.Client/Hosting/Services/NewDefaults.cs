@@ -76,6 +76,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     public GuardLevel Guards =>
         Release >= ReleaseDefaults.V0_11 ? GuardLevel.Everywhere : RefusesUncheckedAppends ? GuardLevel.Registered : GuardLevel.Off;
 
+    /// <summary>A decision first runs on the cached state, and its commit confirms that.</summary>
+    public bool DecidesWithoutRead => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A workflow's code goes on with a decision's result before the commit. That turn counts only with the commit.</summary>
+    public bool RunsTurnAfterDecisionEarly => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>A test's fault mode also runs decisions twice.</summary>
     public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;
 

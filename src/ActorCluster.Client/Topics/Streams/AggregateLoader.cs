@@ -18,6 +18,9 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     /// <summary>See <see cref="WantedStream.Claim"/>.</summary>
     public TimeSpan? Claim { get; init; }
 
+    /// <summary>Whether the decision that loads has run before.</summary>
+    public bool IsRepeated { get; init; }
+
     /// <summary>The last version to fold; null for all.</summary>
     public long? ThroughVersion { get; init; }
 
@@ -145,6 +148,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     {
         var cached = FindCached();
         var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        UnreadStates.Of(calls).NoteRead<T>(calls, cached, first, IsRepeated);
         return await ContinueAsync(cached, first, cancellation).ConfigureAwait(false);
     }
 

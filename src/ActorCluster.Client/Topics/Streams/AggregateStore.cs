@@ -8,6 +8,10 @@ namespace ActorCluster.Client.Topics.Streams;
 internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient streams, string topic) : IAggregateStore<T>
     where T : class
 {
+    private bool ExpectsNew { get; init; }
+
+    public IAggregateStore<T> ExpectingNew() => new AggregateStore<T>(calls, streams, topic) { ExpectsNew = true };
+
     public async Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellationToken = default) =>
         await new AggregateLoader<T>(calls.Bound(), topic, key).LoadCurrentAsync(cancellationToken).ConfigureAwait(false);
 
@@ -72,7 +76,7 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
             AppendGuard.Of(calls).RefuseRepeatableUpdate(typeof(T), calls.Space);
         }
 
-        var command = new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation);
+        var command = new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation) { ExpectsNew = ExpectsNew };
         await command.RunAsync().ConfigureAwait(false);
         return command.Result;
     }

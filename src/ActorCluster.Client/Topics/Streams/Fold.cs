@@ -82,6 +82,7 @@ internal sealed class Fold<T>
         LatestAt = _latestAt,
         Requests = _requests,
         EventsSinceSnapshot = _start.EventsSinceSnapshot + _count,
+        IsBehind = _start.IsBehind && _count == 0,
     };
 
     private void Inspect(AggregateType<T> type, StreamEvent stored, bool isFirst)

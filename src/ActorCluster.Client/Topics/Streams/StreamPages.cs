@@ -20,6 +20,9 @@ internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? 
 
     /// <inheritdoc cref="FoldedStream.LogId"/>
     public ulong LogId { get; init; }
+
+    /// <summary>Whether a later commit can confirm a cached state. Only a decision's read is told.</summary>
+    public bool ConfirmsCachedStates { get; init; }
 }
 
 /// <summary>The snapshot that a read asks for.</summary>
@@ -91,7 +94,7 @@ internal sealed class StreamPages(ClusterCalls calls)
 
             var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, level, cancellation)
                 .ConfigureAwait(false);
-            return PageOf(response.Streams[0], response.LogId);
+            return PageOf(response.Streams[0], response.LogId) with { ConfirmsCachedStates = response.ConfirmsCachedStates };
         }
 
         async Task<StreamResponse> OverHttpAsync(NodeCalls node) =>

@@ -106,13 +106,16 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
     /// <summary>The turn that the worker has run on this activity's result.</summary>
     public EarlyTurn? NextTurn { get; init; }
 
+    /// <summary>Follows the commit of this turn, or of the early one. See <see cref="FollowingTurn"/>.</summary>
+    public IReadOnlyList<WorkflowEvent>? TurnAfterCommit { get; init; }
+
     public void Record(WorkflowStore workflows, WorkItem lease, IReadOnlyList<WorkflowEvent> response)
     {
         switch (lease.Kind)
         {
             case WorkKind.Turn:
                 WorkflowInvariants.CheckCompletion(workflows.Work, lease);
-                workflows.NewTurn(workflows.Instances.Find(lease.Key.Id)!).Record(lease, response, Refusal);
+                workflows.NewTurn(workflows.Instances.Find(lease.Key.Id)!).Record(lease, response, Refusal, TurnAfterCommit);
                 break;
             case WorkKind.Entity:
                 WorkflowInvariants.CheckCompletion(workflows.Work, lease);
@@ -127,7 +130,7 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
 
                 if (NextTurn?.Fits(workflows, Token) == true)
                 {
-                    NextTurn.Record(workflows, lease, result);
+                    NextTurn.Record(workflows, lease, result, TurnAfterCommit);
                 }
                 else
                 {

@@ -41,11 +41,7 @@ internal static class WorkflowCoding
             (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.Text())),
         Codec.Of<StageWork>(
             WriteStage, (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.Number(), from.List(EventCoding.Read))),
-        Codec.Of<CompleteWork>(WriteCompletion, (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.List(EventCoding.Read))
-        {
-            Refusal = from.Flag() ? EventCoding.ReadFailure(ref from) : null,
-            NextTurn = from.IsAtEnd ? null : new EarlyTurn(HistoryMark.Read(ref from), from.Number(), from.List(EventCoding.Read)),
-        }),
+        Codec.Of<CompleteWork>(WriteCompletion, ReadCompletion),
         Codec.Of<PostponeWork>(
             (to, postpone) => to.Numbers(postpone.Token.Worker, postpone.Token.Lease, postpone.DueUnixMs),
             (ref from) => new(ReadToken(ref from), from.Number())),
@@ -75,6 +71,9 @@ internal static class WorkflowCoding
         ConnectWorker { Worker.HasServiceFields: true } or ConnectWithLimits { Worker.HasServiceFields: true } => LogKind.WorkerDefaults,
         CompleteWork done when HasWaits(done.Events) || HasWaits(done.NextTurn?.Response ?? []) => LogKind.StateWaits,
         StageWork part when HasWaits(part.Events) => LogKind.StateWaits,
+        CompleteWork { TurnAfterCommit: not null } => LogKind.ShortDecisions,
+        CompleteWork done when HasStreamEnds(done.Events) || HasStreamEnds(done.NextTurn?.Response ?? []) => LogKind.ShortDecisions,
+        StageWork part when HasStreamEnds(part.Events) => LogKind.ShortDecisions,
         StartAnew => LogKind.StartAnew,
         ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
@@ -107,6 +106,9 @@ internal static class WorkflowCoding
 
     private static bool HasWaits(IReadOnlyList<WorkflowEvent> response) =>
         response.Any(each => each.Kind == WorkflowEventKind.Looked || StateWaits.StreamOf(each) is not null);
+
+    private static bool HasStreamEnds(IReadOnlyList<WorkflowEvent> response) =>
+        response.Any(each => each.Commit?.StreamConditions.Any(stream => stream.LastOffset is not null) == true);
 
     /// <summary>Most operations on an instance are its ID, a text and a flag.</summary>
     private static Codec About<T>(Func<T, (string Id, string? Text, bool Flag)> split, Func<string, string?, bool, T> join)
@@ -263,6 +265,25 @@ internal static class WorkflowCoding
             writer.Number(early.AtUnixMs);
             writer.List(early.Response, EventCoding.Write);
         }
+
+        if (completion.TurnAfterCommit is { } following)
+        {
+            writer.List(following, EventCoding.Write);
+        }
+    }
+
+    /// <summary>Only an activity has an early turn, and its result has a turn after a commit only with that.</summary>
+    private static CompleteWork ReadCompletion(ref CompactReader reader)
+    {
+        var completion = new CompleteWork(ReadToken(ref reader), reader.Choice<WorkKind>(), reader.List(EventCoding.Read));
+        return completion with
+        {
+            Refusal = reader.Flag() ? EventCoding.ReadFailure(ref reader) : null,
+            NextTurn = reader.IsAtEnd || completion.Kind == WorkKind.Turn
+                ? null
+                : new EarlyTurn(HistoryMark.Read(ref reader), reader.Number(), reader.List(EventCoding.Read)),
+            TurnAfterCommit = reader.IsAtEnd ? null : reader.List(EventCoding.Read),
+        };
     }
 
     private sealed record Codec(Type Type, Action<RecordWriter, WorkflowOperation> Write, FieldReader<WorkflowOperation> Read)

@@ -19,7 +19,7 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
         RequiredLog.Check(call);
         RequestSpans.Continue(call.Headers);
         var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitMessage.Parse(message.ToBytes().ToArray());
-        return await commits.CommitAsync(CommitMessage.Read(request), call.RequestAborted);
+        return await commits.CommitAsync(CommitMessage.Read(request, RequiredLog.OfCachedStates(call)), call.RequestAborted);
     }
 
     public async Task PostAsync(HttpContext context)

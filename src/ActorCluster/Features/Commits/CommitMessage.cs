@@ -28,8 +28,10 @@ internal static class CommitMessage
             : request;
     }
 
+    /// <param name="request">The request.</param>
+    /// <param name="logId">The log whose cached states the conditions can confirm; 0 for none.</param>
     /// <exception cref="BadRequestException">The request is not a commit. The message names the place.</exception>
-    public static ParsedCommit Read(P.CommitRequest request) => new ParsedCommit(
+    public static ParsedCommit Read(P.CommitRequest request, ulong logId = 0) => new ParsedCommit(
         Items("conditions", request.Conditions, ConditionOf),
         [
             .. Items("put", request.Put, put =>
@@ -39,8 +41,7 @@ internal static class CommitMessage
         Items("publish", request.Publish, BatchOf),
         Items("start", request.Start, StartOf))
     {
-        StreamConditions = Items("streamConditions", request.StreamConditions, stream =>
-            new RequireStreamVersion(NotEmpty(stream.Topic, "topic"), NotEmpty(stream.Key, "key"), Within(stream.Version, "version"))),
+        StreamConditions = Items("streamConditions", request.StreamConditions, stream => ConditionOf(stream, logId)),
         Raises = Items("raiseEvents", request.RaiseEvents, raise =>
             new RaiseWorkflowEvent(NotEmpty(raise.Id, "id"), NotEmpty(raise.Name, "name"), Given(raise.Data, "data")?.ToStringUtf8())
             {
@@ -56,6 +57,21 @@ internal static class CommitMessage
         NextTicket = request.Acknowledge?.NextTicket ?? 0,
         WorkflowStarts = Items("startWorkflows", request.StartWorkflows, WorkflowStartOf),
     }.Validated();
+
+    /// <summary>A state from another log gets a version that no stream has. Its client sees a conflict, and reads the stream.</summary>
+    private static RequireStreamVersion ConditionOf(P.StreamCondition stream, ulong logId)
+    {
+        var (topic, key) = (NotEmpty(stream.Topic, "topic"), NotEmpty(stream.Key, "key"));
+        var condition = new RequireStreamVersion(topic, key, Within(stream.Version, "version"));
+        if (stream.LogId == 0)
+        {
+            return condition;
+        }
+
+        return stream.LogId == logId
+            ? condition with { LastOffset = Within(stream.LastOffset, "lastOffset") }
+            : condition with { Version = long.MaxValue };
+    }
 
     private static T[] Items<TWire, T>(string name, IList<TWire> wire, Func<TWire, T> read)
     {

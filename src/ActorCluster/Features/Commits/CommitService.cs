@@ -11,6 +11,7 @@ using ActorCluster.Workflows;
 using CommitResponse = ActorCluster.Client.Wire.Commits.CommitResponse;
 using Forgotten = ActorCluster.Client.Wire.Commits.Forgotten;
 using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
+using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
 using StartAnew = ActorCluster.Core.Workflows.StartAnew;
 
 namespace ActorCluster.Commits;
@@ -74,7 +75,8 @@ internal sealed class CommitService(
     private void RequireWithinLimits(ParsedCommit commit)
     {
         var most = limits.MaxOperations;
-        if (commit.Conditions.Count + commit.StreamConditions.Count > most || commit.Writes.Count + commit.Cancellations.Count > most
+        var conditions = commit.Conditions.Count + RequireStreamVersion.CountTowardLimit(commit.StreamConditions);
+        if (conditions > most || commit.Writes.Count + commit.Cancellations.Count > most
             || commit.Starts.Count + commit.WorkflowStarts.Count + commit.Raises.Count + commit.WorkflowCancels.Count > most)
         {
             throw new BadRequestException(
@@ -106,7 +108,7 @@ internal sealed class CommitService(
             WireOperations.Of(LogKind.RequireKeys, new TxnRequest { Compare = { commit.Conditions } }),
             .. commit.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
             .. keyWrites,
-            .. commit.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
+            .. commit.StreamConditions.Select(each => WireOperations.Of(each.Kind, each.Encode().Span)),
             .. commit.Forgets.Select(each => WireOperations.Of(LogKind.Forget, each.Encode().Span)),
             .. commit.Starts.Select(start => new Operation { StartSaga = start }),
             .. commit.WorkflowStarts.Select(start => WorkflowCommands.ToWire(start.Replaces == default ? start : new StartAnew(start))),

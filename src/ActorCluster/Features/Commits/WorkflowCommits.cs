@@ -17,7 +17,7 @@ internal static class WorkflowCommits
     private static readonly string[] Fields = ["conditions", "streamConditions", "put", "delete", "publish"];
 
     /// <inheritdoc cref="CommitReader"/>
-    public static TurnCommit Read(string json)
+    public static TurnCommit Read(string json, ulong logId = 0)
     {
         try
         {
@@ -26,7 +26,7 @@ internal static class WorkflowCommits
             body = body.ValueKind == JsonValueKind.Array && body.GetArrayLength() == 1 ? body[0] : body;
             if (body.ValueKind == JsonValueKind.String && body.TryGetBytesFromBase64(out var message))
             {
-                return ReadMessage(message);
+                return ReadMessage(message, logId);
             }
 
             if (body.ValueKind == JsonValueKind.Object && JsonBodies.Optional(body, "refusal") is not null)
@@ -37,7 +37,7 @@ internal static class WorkflowCommits
 
             if (body.ValueKind == JsonValueKind.Object && JsonBodies.Optional(body, "decided") is { } decided)
             {
-                return ReadDecided(TypedBodies.Read<DecidedCommitBody>(decided));
+                return ReadDecided(TypedBodies.Read<DecidedCommitBody>(decided), logId);
             }
 
             var given = body.ValueKind == JsonValueKind.Object ? body.EnumerateObject().Where(IsGiven).Select(JsonBodies.NameOf) : [];
@@ -54,18 +54,18 @@ internal static class WorkflowCommits
         }
     }
 
-    private static TurnCommit ReadDecided(DecidedCommitBody decided)
+    private static TurnCommit ReadDecided(DecidedCommitBody decided, ulong logId)
     {
         var commit = decided.Commit is { Length: > 0 } message
-            ? ReadMessage(Convert.FromBase64String(message))
+            ? ReadMessage(Convert.FromBase64String(message), logId)
             : new(Keys: new(), Streams: [], Batches: [], Json: "[{}]");
         return commit with { Result = decided.Result ?? "", Refusal = decided.Refusal };
     }
 
-    private static TurnCommit ReadMessage(byte[] message)
+    private static TurnCommit ReadMessage(byte[] message, ulong logId)
     {
         var request = CommitMessage.Parse(message);
-        var commit = CommitMessage.Read(request);
+        var commit = CommitMessage.Read(request, logId);
         var json = $"[{Encoding.UTF8.GetString(CommitBodies.Of(request).Span)}]";
 
         // Reading the JSON refuses any other part, and names it.

@@ -46,7 +46,8 @@ internal sealed class WorkResponses(WorkflowService service)
     private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
     {
         var refusal = RefusalOf(response);
-        var isAccepted = refusal is null && CheckPayloads(response.NextTurn?.Response ?? []) is null;
+        var isAccepted = refusal is null && CheckPayloads(response.NextTurn?.Response ?? []) is null
+            && CheckPayloads(response.TurnAfterCommit ?? []) is null;
         if (isAccepted && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
             try
@@ -61,7 +62,7 @@ internal sealed class WorkResponses(WorkflowService service)
         }
 
         // An ordinary turn can be split, wait for room, or fail its instance.
-        response = response with { NextTurn = null };
+        response = response with { NextTurn = null, TurnAfterCommit = null };
         if (response is { Kind: WorkKind.Turn, Refusal: null })
         {
             response = response with { Events = [.. response.Events.Select(FailIfOversized)] };

@@ -8,7 +8,7 @@ public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, 
     /// <summary>A repeated request changes nothing. False if another order has this ID.</summary>
     public async Task<bool> PlaceAsync(string id, OrderPlaced placed)
     {
-        var stored = await orders.UpdateAsync(id, order => Order.Place(order, placed));
+        var stored = await orders.ExpectingNew().UpdateAsync(id, order => Order.Place(order, placed));
         return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
     }
 

@@ -181,7 +181,7 @@ public sealed class TurnTests : StreamsSuite, IDisposable
         _isHeld.SetResult();
         List<Proposal> proposals = [ProposalAt(0, isCanceled: false), ProposalAt(1, isCanceled: true), ProposalAt(2, isCanceled: false)];
 
-        var results = await new StreamAppender(_client.Calls, logId: 0).AppendAsync(proposals);
+        var results = await new StreamAppender(_client.Calls, logId: 0, unread: null).AppendAsync(proposals);
 
         Assert.Equal([AppendOutcome.Appended, AppendOutcome.Failed, AppendOutcome.Overtaken], results.Select(each => each.Outcome));
         Assert.Empty(await StoredAsync());

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
 using ActorCluster.Tests.Harness;
 using Xunit;
@@ -9,13 +10,20 @@ public sealed class SlowInstanceTests
 {
     /// <summary>The slow decision outlasts five appends of the other instance, unless that stands still for 200 ms.</summary>
     [Theory]
-    [InlineData("update")]
-    [InlineData("commit")]
-    public async Task A_slow_decision_gets_its_turn_while_an_instance_at_another_member_keeps_the_stream_busy(string way)
+    [InlineData("update", false)]
+    [InlineData("commit", false)]
+    [InlineData("update", true)]
+    public async Task A_slow_decision_gets_its_turn_while_an_instance_at_another_member_keeps_the_stream_busy(string way, bool skipsReads)
     {
         await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1"), new("n2")], "");
         using var fast = cluster.Nodes[0].CreateClient();
         using var slow = cluster.Nodes[1].CreateClient();
+        if (skipsReads)
+        {
+            Assert.True(await cluster.Nodes[0].Replica.Formats.CanUseAsync(LogFormat.DeclaredOutcomes, default));
+            CachedDecisionTests.WithNewDefaults(fast);
+        }
+
         var appended = new TaskCompletionSource();
         var isOver = false;
         var busy = Task.Run(async () =>

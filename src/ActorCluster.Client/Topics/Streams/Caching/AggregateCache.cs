@@ -2,7 +2,8 @@ namespace ActorCluster.Client.Topics.Streams.Caching;
 
 /// <summary>
 /// A client's recently used aggregates, up to an estimated size. An entry is only a place to start from: each load names it to the node,
-/// which confirms it or sends the stream from its beginning. So the cache needs no invalidation. Thread-safe.
+/// which confirms it or sends the stream from its beginning. A decision that skips its load names it in a condition of its commit.
+/// So the cache needs no invalidation. Thread-safe.
 /// </summary>
 internal sealed class AggregateCache
 {

@@ -22,6 +22,12 @@ internal abstract record FoldedStream
     /// <summary>How many events were folded since a snapshot was read or tried.</summary>
     public long EventsSinceSnapshot { get; init; }
 
+    /// <summary>Whether this client has decided on further events. See <see cref="UnreadStates"/>.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>How many decisions in a row have added events without a read.</summary>
+    public int UnreadUpdates { get; init; }
+
     /// <summary>An estimate of the memory that it holds.</summary>
     public abstract long Bytes { get; }
 

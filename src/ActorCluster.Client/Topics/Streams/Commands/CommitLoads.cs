@@ -16,7 +16,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), FoldedStream> _loaded = [];
 
     /// <summary>The same in their order. A load that was not awaited may add to it while the others are confirmed.</summary>
-    private readonly ConcurrentQueue<(string Topic, string Key, FoldedStream Stream)> _inOrder = [];
+    private readonly ConcurrentQueue<(string Topic, string Key, FoldedStream Stream, bool IsUnread)> _inOrder = [];
     private readonly SemaphoreSlim _oneAtATime = new(initialCount: 1);
     private readonly string _space = calls.Space ?? SpaceScope.Default;
     private readonly string? _firstScope = SpaceScope.Current;
@@ -30,6 +30,9 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     /// <summary>The streams at which the commit keeps losing, and how long other instances are to wait for it.</summary>
     public (List<StreamName> Streams, TimeSpan Time)? Claim { get; init; }
+
+    /// <summary>Whether the commit's code has run before, or one of its decisions has.</summary>
+    public bool IsRepeated { get; set; }
 
     /// <summary>The first exception of a load or an update; null if none has thrown.</summary>
     public Exception? Thrown { get; private set; }
@@ -76,14 +79,36 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     public FoldedStream<T>? Find<T>(string topic, string key)
         where T : class => (FoldedStream<T>?)_loaded.GetValueOrDefault((topic, key, typeof(T)));
 
+    /// <summary>A cached state for a decision's first run. It counts as loaded only after <see cref="Add"/>.</summary>
+    public FoldedStream<T>? FindUnread<T>(string topic, string key)
+        where T : class =>
+        IsRepeated || !Refusals.AreRequired ? null : UnreadStates.Of(calls).Find<T>(Calls, topic, key, expectsNew: false);
+
+    public void Add<T>(string topic, string key, FoldedStream<T> stream, bool isUnread)
+        where T : class
+    {
+        _loaded[(topic, key, typeof(T))] = stream;
+        _inOrder.Enqueue((topic, key, stream, isUnread));
+    }
+
+    /// <summary>The application may act on a state that it loads, so a cached one is read after all.</summary>
+    /// <exception cref="ActorClusterException">The stream has changed. The commit's code will run again.</exception>
+    public async Task RequireReadAsync(string topic, string key, FoldedStream stream)
+    {
+        var isUnread = _inOrder.Any(load => load.IsUnread && ReferenceEquals(load.Stream, stream));
+        if (isUnread && await NoteFailureAsync(ChangeOfAsync(topic, key, stream, isUnread)).ConfigureAwait(false) is { } change)
+        {
+            throw change.Cause!;
+        }
+    }
+
     public async Task<(FoldedStream<T> Stream, T? State)> LoadAsync<T>(string topic, string key)
         where T : class
     {
         var claim = Claim is var (streams, time) && streams.Contains(new(Calls.Space, topic, key)) ? time : TimeSpan.Zero;
-        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim };
+        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim, IsRepeated = IsRepeated };
         var loaded = await NoteFailureAsync(loader.LoadForUpdateAsync(cancellation)).ConfigureAwait(false);
-        _loaded[(topic, key, typeof(T))] = loaded.Stream;
-        _inOrder.Enqueue((topic, key, loaded.Stream));
+        Add(topic, key, loaded.Stream, isUnread: false);
         return loaded;
     }
 
@@ -99,22 +124,24 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     /// <summary>
     /// Confirms an outcome that sends no commit, without a write. The loads ran one after the other, and no version returns. So if each
-    /// stream still has its version now, they all had them at the last load. For that reason, an exception's last load is not read again.
+    /// stream still has its version now, they all had them at the last load. For that reason, an exception's last load is not read again,
+    /// unless it has taken a cached state.
     /// </summary>
     /// <returns>The outcome, or else why it does not count.</returns>
     public async Task<DecisionAttempt> ConfirmAsync(DecisionAttempt outcome)
     {
         var loads = _inOrder.ToArray();
-        if (loads.Length <= 1 || (outcome.Cause is not null && cancellation.IsCancellationRequested))
+        var isLastRead = loads is [] or [.., { IsUnread: false }];
+        if ((loads.Length <= 1 && isLastRead) || (outcome.Cause is not null && cancellation.IsCancellationRequested))
         {
             return outcome;
         }
 
         try
         {
-            foreach (var some in loads.SkipLast(outcome.Cause is null ? 0 : 1).Chunk(MaxParallelReads))
+            foreach (var some in loads.SkipLast(outcome.Cause is not null && isLastRead ? 1 : 0).Chunk(MaxParallelReads))
             {
-                var reads = some.Select(load => ChangeOfAsync(load.Topic, load.Key, load.Stream));
+                var reads = some.Select(load => ChangeOfAsync(load.Topic, load.Key, load.Stream, load.IsUnread));
                 var changes = await Task.WhenAll(reads).ConfigureAwait(false);
                 if (Array.Find(changes, change => change is not null) is { } first)
                 {
@@ -131,11 +158,12 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         }
     }
 
-    private async Task<DecisionAttempt?> ChangeOfAsync(string topic, string key, FoldedStream loaded)
+    private async Task<DecisionAttempt?> ChangeOfAsync(string topic, string key, FoldedStream loaded, bool isUnread)
     {
         var now = await new StreamPages(Calls).ReadFirstAsync(topic, new(key, loaded), snapshot: null, level: null, cancellation)
             .ConfigureAwait(false);
-        var isUnchanged = now.Version == loaded.Version && (now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0);
+        var isSameStream = isUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
+        var isUnchanged = isSameStream && now.Version == loaded.Version;
         return isUnchanged ? null : DecisionAttempt.Outdated($"key '{key}' of topic '{topic}' has changed") with
         {
             Condition = new(FailedCondition.OfStream, topic, key, loaded.Version),

@@ -15,6 +15,9 @@ internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task
     /// <summary>An object with that state for this command alone, if the load has left one.</summary>
     public T? State { get; init; }
 
+    /// <summary>Whether the state is from <see cref="UnreadStates"/>, so that only an append can confirm it.</summary>
+    public bool IsUnread { get; init; }
+
     /// <summary>Whether another command waits for the state that this one leaves.</summary>
     public bool HasSuccessor { get; init; }
 
@@ -39,7 +42,7 @@ internal sealed class Proposal(P.PublishRequest request, CancellationToken cance
     /// <summary>Whether the events need a request of their own. No command can build on them before they are stored.</summary>
     public required bool IsAlone { get; init; }
 
-    /// <summary>The state that the next command decides on; null if the round ends here.</summary>
+    /// <summary>The state for the next command and for the cache; null if the round ends here.</summary>
     public FoldedStream? After { get; init; }
 }
 
@@ -58,4 +61,8 @@ internal enum AppendOutcome
 
 /// <param name="Outcome">What became of the events.</param>
 /// <param name="Cause">The failure or the conflict, if the cluster has reported one.</param>
-internal readonly record struct AppendResult(AppendOutcome Outcome, Exception? Cause = null);
+internal readonly record struct AppendResult(AppendOutcome Outcome, Exception? Cause = null)
+{
+    /// <summary>The offset of the proposal's last event; 0 unless that is the last one that a request has just appended.</summary>
+    public long LastOffset { get; init; }
+}

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
@@ -9,10 +10,16 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>Appends the proposals of one round, of which each builds on the one before.</summary>
 /// <param name="calls">The calls that have loaded the stream.</param>
-/// <param name="logId">The log from which they have loaded it.</param>
-internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
+/// <param name="logId">The log from which they have loaded it; 0 if they have not.</param>
+/// <param name="unread">Confirms the state of a round's only proposal if that was not loaded; otherwise null.</param>
+internal sealed class StreamAppender(ClusterCalls calls, ulong logId, StreamCondition? unread)
 {
     private readonly ClusterCalls _calls = calls with { RequiredLogId = logId };
+
+    public static StreamAppender After<T>(Basis<T> basis, string topic, string key)
+        where T : class => basis.IsUnread
+        ? new(basis.Calls, logId: 0, UnreadStates.ConditionOf(topic, key, basis.Stream))
+        : new(basis.Calls, basis.Stream.LogId, unread: null);
 
     /// <returns>Each proposal's result. It never throws.</returns>
     public async Task<List<AppendResult>> AppendAsync(List<Proposal> proposals)
@@ -34,7 +41,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
         var isRefused = result.Cause is ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge };
         return isRefused && proposals.Count > 1
             ? await AppendInTwoAsync(proposals, proposals.Count / 2).ConfigureAwait(false)
-            : proposals.ConvertAll(_ => result);
+            : proposals.ConvertAll(proposal => proposal == proposals[^1] ? result : result with { LastOffset = 0 });
     }
 
     /// <summary>A publish has one trace, so only neighbors with the same trace are joined. The first one expects the version.</summary>
@@ -55,15 +62,18 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
         return requests;
     }
 
-    /// <returns>Whether the topic had the events already.</returns>
-    private static async Task<bool> SendAsync(NodeCalls node, List<P.PublishRequest> requests, CancellationToken cancellation)
+    /// <returns>The offset of the last event; 0 if the topic had the events already.</returns>
+    private async Task<long> SendAsync(NodeCalls node, List<P.PublishRequest> requests, CancellationToken cancellation)
     {
-        if (requests is [var only])
+        if (requests is [var only] && unread is null)
         {
-            return (await node.PublishAsync(only, cancellation).ConfigureAwait(false)).Duplicates > 0;
+            var published = await node.PublishAsync(only, cancellation).ConfigureAwait(false);
+            return published.Duplicates > 0 ? 0 : published.LastOffset;
         }
 
-        return (await node.CommitAsync(new CommitRequest { Publish = { requests } }, cancellation).ConfigureAwait(false)).IsRepeat;
+        var commit = new CommitRequest { Publish = { requests }, StreamConditions = { unread is null ? [] : [unread] } };
+        var committed = await node.CommitAsync(commit, cancellation).ConfigureAwait(false);
+        return committed.IsRepeat ? 0 : committed.Batches[^1].LastOffset;
     }
 
     private async Task<List<AppendResult>> AppendInTwoAsync(List<Proposal> proposals, int firstCount)
@@ -103,8 +113,8 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
         var repeated = new AppendResult(first.HasOwnIds ? AppendOutcome.Repeated : AppendOutcome.Appended);
         try
         {
-            var isRepeat = await attempts.RunAsync(node => SendAsync(node, requests, cancellation), cancellation).ConfigureAwait(false);
-            return isRepeat ? repeated : new(AppendOutcome.Appended);
+            var offset = await attempts.RunAsync(node => SendAsync(node, requests, cancellation), cancellation).ConfigureAwait(false);
+            return offset == 0 ? repeated : new(AppendOutcome.Appended) { LastOffset = offset };
         }
         catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict)
         {
@@ -123,7 +133,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
             }
 
             // At an unchanged version the cause is a message ID, and deciding again would not help.
-            return new(later.Version == expected.Version ? AppendOutcome.Failed : AppendOutcome.Overtaken, conflict);
+            return new(later.Version == expected.Version && unread is null ? AppendOutcome.Failed : AppendOutcome.Overtaken, conflict);
         }
     }
 }

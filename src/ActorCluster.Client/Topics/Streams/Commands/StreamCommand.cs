@@ -28,6 +28,8 @@ internal sealed class StreamCommand<T>(
     private TimeSpan _hold;
     private TimeSpan _claim;
 
+    public bool ExpectsNew { get; init; }
+
     public LoadedStream<T?> Result { get; private set; } = null!;
 
     /// <summary>A late decision takes its chances with the expected version. If it loses, the others wait for it the next time.</summary>
@@ -37,7 +39,7 @@ internal sealed class StreamCommand<T>(
         Basis<T>? basis;
         do
         {
-            ticket = new(Number, _hold, _claim, cancellation);
+            ticket = new(Number, _hold, _claim, cancellation) { ExpectsNew = ExpectsNew };
             StreamQueues.Of(calls).Join(calls, topic, key, ticket);
             basis = await ticket.WaitAsync().ConfigureAwait(false);
         }
@@ -45,6 +47,14 @@ internal sealed class StreamCommand<T>(
 
         var began = calls.Clock.GetTimestamp();
         var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
+
+        // A commit does not drop the application's duplicates as a publish does.
+        if (basis.IsUnread && decision.Proposal is null or { HasOwnIds: true })
+        {
+            ticket.TryHandIn(null);
+            return DecisionAttempt.Outdated($"key '{key}' of topic '{topic}' was not read");
+        }
+
         var isInTime = ticket.TryHandIn(decision.Proposal);
         _hold = isInTime ? _hold : DecisionRules.HoldFor(calls.Clock.GetElapsedTime(began));
         var result = await ConfirmAsync(basis, decision.Proposal, isInTime).ConfigureAwait(false);
@@ -63,6 +73,11 @@ internal sealed class StreamCommand<T>(
         if ((decision.Thrown ?? result.Cause) is { } thrown)
         {
             return DecisionAttempt.Thrown(thrown);
+        }
+
+        if (result.LastOffset > 0 && decision.Proposal?.After is { } after)
+        {
+            UnreadStates.Of(calls).NoteStored<T>(calls, topic, key, after, result.LastOffset, basis.IsUnread);
         }
 
         Result = await ResultOfAsync(basis, decision, result).ConfigureAwait(false);
@@ -112,11 +127,12 @@ internal sealed class StreamCommand<T>(
         loader.ApplyNew(fold, request.Events);
         cancellation.ThrowIfCancellationRequested();
         HandlerLoads.In(calls.Space)?.Forget(topic, key);
+        UnreadStates.Of(calls).NoteDecided<T>(calls, topic, key, stream, basis.IsUnread);
 
         // Only the cluster knows the time and offset of an event. A node of release 0.8 keeps one trace for a whole commit.
         var hasOwnIds = Array.Exists(decided, each => each is NewEvent { MessageId.Length: > 0 });
         var isAlone = hasOwnIds || request.CalculateSize() > EventWire.MaxCopiedBytes || (stream.LogId == 0 && request.Traceparent != "");
-        var isBuiltOn = basis.HasSuccessor && !isAlone && !_type.NeedsMetadata;
+        var isBuiltOn = (basis.HasSuccessor || UnreadStates.Of(calls).AreOn) && !isAlone && !_type.NeedsMetadata;
         var after = isBuiltOn ? fold.Finish() : null;
         return new(fold.State, new(request, cancellation)
         {
@@ -164,7 +180,7 @@ internal sealed class StreamCommand<T>(
 
         return proposal is null
             ? new(AppendOutcome.Appended)
-            : (await new StreamAppender(basis.Calls, basis.Stream.LogId).AppendAsync([proposal]).ConfigureAwait(false))[0];
+            : (await StreamAppender.After(basis, topic, key).AppendAsync([proposal]).ConfigureAwait(false))[0];
     }
 
     private async Task<LoadedStream<T?>> ResultOfAsync(Basis<T> basis, Decision decision, AppendResult result)

@@ -18,6 +18,9 @@ internal sealed class Ticket<T>(int number, TimeSpan hold, TimeSpan claim, Cance
 
     public int Number => number;
 
+    /// <summary>Whether the caller expects a stream without events.</summary>
+    public bool ExpectsNew { get; init; }
+
     public TimeSpan Hold => hold;
 
     public TimeSpan Claim => claim;

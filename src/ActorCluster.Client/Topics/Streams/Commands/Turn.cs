@@ -41,19 +41,19 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         {
             var began = calls.Clock.GetTimestamp();
             var bound = calls.Bound();
-            if (await TryLoadAsync(bound).ConfigureAwait(false) is not var (stream, state))
+            if ((FindUnread(bound) ?? await TryLoadAsync(bound).ConfigureAwait(false)) is not { } loaded)
             {
                 return;
             }
 
             var decisions = _waiting.Peek().Number;
-            var proposals = await DecideAsync(bound, stream, state).ConfigureAwait(false);
+            var proposals = await DecideAsync(loaded).ConfigureAwait(false);
             if (proposals.Count == 0)
             {
                 continue;
             }
 
-            var results = await new StreamAppender(bound, stream.LogId).AppendAsync(proposals).ConfigureAwait(false);
+            var results = await StreamAppender.After(loaded, topic, key).AppendAsync(proposals).ConfigureAwait(false);
 
             // A caller that comes back after its result is no sign of a busy stream.
             var hasLost = results[0].Outcome == AppendOutcome.Overtaken;
@@ -68,14 +68,25 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         }
     }
 
-    private async Task<(FoldedStream<T> Stream, T? State)?> TryLoadAsync(ClusterCalls bound)
+    /// <summary>Several commands share their read, which also confirms the refusals of all.</summary>
+    private Basis<T>? FindUnread(ClusterCalls bound) =>
+        _joined is [{ Number: 1 } only] && UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew) is { } cached
+            ? new(bound, cached, Predecessor: null) { IsUnread = true }
+            : null;
+
+    private async Task<Basis<T>?> TryLoadAsync(ClusterCalls bound)
     {
         using var abandoned = new SharedCancellation([.. _waiting.Select(ticket => ticket.Cancellation)]);
         try
         {
             abandoned.Token.ThrowIfCancellationRequested();
-            var loader = new AggregateLoader<T>(bound, topic, key) { Claim = _waiting.Max(ticket => ticket.Claim) };
-            return await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+            var loader = new AggregateLoader<T>(bound, topic, key)
+            {
+                Claim = _waiting.Max(ticket => ticket.Claim),
+                IsRepeated = _waiting.Peek().Number > 1,
+            };
+            var (stream, state) = await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+            return new(bound, stream, Predecessor: null) { State = state };
         }
         catch (Exception failure)
         {
@@ -88,15 +99,17 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         }
     }
 
-    private async Task<List<Proposal>> DecideAsync(ClusterCalls bound, FoldedStream<T> loaded, T? state)
+    private async Task<List<Proposal>> DecideAsync(Basis<T> loaded)
     {
         List<Proposal> proposals = [];
         var began = calls.Clock.GetTimestamp();
-        var stream = loaded;
+        var stream = loaded.Stream;
+        var state = loaded.State;
         var bytes = 0;
         while (stream is not null && _waiting.TryDequeue(out var ticket))
         {
-            var basis = new Basis<T>(bound, stream, proposals.LastOrDefault()?.Task) { State = state, HasSuccessor = _waiting.Count > 0 };
+            var predecessor = proposals.LastOrDefault()?.Task;
+            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state, HasSuccessor = _waiting.Count > 0 };
             state = null;
             if (await OfferAsync(ticket, basis).ConfigureAwait(false) is { } proposal)
             {

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
@@ -9,10 +10,27 @@ namespace ActorCluster.Core.Events.Streams;
 /// <param name="Version">0 fits a key without events.</param>
 internal sealed record RequireStreamVersion(string Topic, string Key, long Version) : RuleOperation
 {
+    /// <summary>Replaces the version in a conflict. After a read, the same version is another condition.</summary>
+    private const long Unread = -1;
+
+    /// <summary>
+    /// The offset of the event with that version, or 0 for version 0; null if the version alone counts. A decision that has not read the
+    /// stream needs this, because a deleted topic's successor counts its versions anew, and an erased key also fits version 0.
+    /// </summary>
+    public long? LastOffset { get; init; }
+
+    public int Kind => LastOffset is null ? LogKind.RequireStreamVersion : LogKind.RequireStreamEnd;
+
+    /// <summary>A client adds a condition with an offset beside an append, so that one does not count.</summary>
+    public static int CountTowardLimit(IEnumerable<RequireStreamVersion> conditions) => conditions.Count(each => each.LastOffset is null);
+
     public static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new CompactReader(bytes);
-        var decoded = new RequireStreamVersion(reader.Text(), reader.Text(), reader.Number());
+        var decoded = new RequireStreamVersion(reader.Text(), reader.Text(), reader.Number())
+        {
+            LastOffset = reader.IsAtEnd ? null : reader.Number(),
+        };
         return reader.IsAtEnd ? decoded : throw new FormatException("a stream's condition has an unknown part");
     }
 
@@ -22,11 +40,28 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
         writer.Text(Topic);
         writer.Text(Key);
         writer.Number(Version);
+        if (LastOffset is { } offset)
+        {
+            writer.Number(offset);
+        }
+
         return writer.Written;
     }
 
-    public override Rejection? Check(RuleContext context) => StreamOperation.Check(context, Topic, Key)
-        ?? context.Get<EventStore>().TopicOf(Topic).Keys.Mismatch([new(Key, Version)], "nothing was changed");
+    public override Rejection? Check(RuleContext context) =>
+        StreamOperation.Check(context, Topic, Key) ?? MismatchIn(context.Get<EventStore>().TopicOf(Topic).Keys);
 
     public override OperationResult Apply(RuleContext context) => new StreamChanged(0);
+
+    private Rejection? MismatchIn(KeyIndex keys)
+    {
+        if (LastOffset is not { } offset)
+        {
+            return keys.Mismatch([new(Key, Version)], "nothing was changed");
+        }
+
+        var isCurrent = keys.VersionOf(Key) == Version && (Version == 0 ? 0 : keys.OffsetOf(Key, Version)) == offset;
+        var message = $"a stream of topic '{Topic}' has changed since it was cached: nothing was changed";
+        return isCurrent ? null : new(RejectionReason.Conflict, message) { Condition = FailedConditions.OfStream(Topic, Key, Unread) };
+    }
 }

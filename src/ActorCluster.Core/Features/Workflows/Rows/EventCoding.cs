@@ -120,8 +120,11 @@ internal static class EventCoding
         writer.List(commit.Deletes, static (to, delete) => to.Bytes(delete.Keys.Key.Span));
 
         // A stream's condition is stored as a batch without events, which no commit can have otherwise.
-        var conditions = commit.StreamConditions
-            .Select(each => new Publish(each.Topic, []) { ExpectedVersions = [new(each.Key, each.Version)] });
+        var conditions = commit.StreamConditions.Select(each => new Publish(each.Topic, [])
+        {
+            ExpectedVersions = [new(each.Key, each.Version)],
+            ExpectedLast = each.LastOffset is { } offset ? new(offset) : null,
+        });
         List<Publish> batches = [.. commit.Batches, .. conditions];
         writer.List(batches, static (to, batch) => to.Bytes(PublishCoding.Encode(batch).Span));
     }
@@ -142,7 +145,7 @@ internal static class EventCoding
             .. from batch in stored.Batches
                where batch.Events.Count == 0
                from check in batch.ExpectedVersions
-               select new RequireStreamVersion(batch.Topic, check.Key, check.Version),
+               select new RequireStreamVersion(batch.Topic, check.Key, check.Version) { LastOffset = batch.ExpectedLast?.Value },
         ],
     };
 }

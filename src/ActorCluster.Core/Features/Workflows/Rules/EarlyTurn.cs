@@ -51,7 +51,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         && ChangedCode.ErrorIn(Response, instance, workflows.Store) is null;
 
     /// <summary>Closes the activity. Its result goes straight into the history, so the inbox and the turn need no rows.</summary>
-    public void Record(WorkflowStore workflows, WorkItem activity, WorkflowEvent result)
+    public void Record(WorkflowStore workflows, WorkItem activity, WorkflowEvent result, IReadOnlyList<WorkflowEvent>? following)
     {
         var instance = workflows.Instances.Find(activity.Key.Id)!;
         WorkflowInvariants.CheckEarlyTurn(workflows.Work, instance);
@@ -59,6 +59,6 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         instance.OpenTasks--;
         var message = result with { TaskId = activity.Key.TaskId, AtUnixMs = workflows.NowUnixMs };
         var turn = Inboxes.TurnOf(instance) with { Worker = activity.Worker, SinceUnixMs = AtUnixMs };
-        workflows.NewTurn(instance).RecordFitting(turn, [message], Response, refusal: null);
+        workflows.NewTurn(instance).RecordFitting(turn, [message], Response, refusal: null, following);
     }
 }

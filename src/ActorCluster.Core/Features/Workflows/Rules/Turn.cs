@@ -17,7 +17,9 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="lease">The turn.</param>
     /// <param name="response">The worker's response.</param>
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
-    public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
+    /// <param name="following">See <see cref="FollowingTurn"/>.</param>
+    public void Record(
+        WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal, IReadOnlyList<WorkflowEvent>? following = null)
     {
         if (lease is { IsFlagged: true, Messages: 0 } && refusal is null
             && new TurnResponse(response, 0) is { Actions: [], Looks: [], End: null })
@@ -29,12 +31,14 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         else if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response))
             && (refusal is not null || HasDueLooks(lease, response)))
         {
-            RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
+            RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal, following);
         }
     }
 
     /// <summary>Records a response that fits the history. An <see cref="EarlyTurn"/> passes an item that was never leased.</summary>
-    public void RecordFitting(WorkItem lease, List<WorkflowEvent> messages, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
+    public void RecordFitting(
+        WorkItem lease, List<WorkflowEvent> messages, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal,
+        IReadOnlyList<WorkflowEvent>? following = null)
     {
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
         var worker = workflows.Work.FindWorker(lease.Worker)!.Worker;
@@ -86,6 +90,11 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         if (lease.State == WorkState.Leased)
         {
             workflows.Work.Remove(lease);
+        }
+
+        if (end is null && following is not null && new FollowingTurn(workflows, instance).TryRecord(lease, actions, following))
+        {
+            return;
         }
 
         var failsAgain = end?.Status == WorkflowStatus.Failed && actions is [] && messages is [{ Kind: WorkflowEventKind.Rewound }];

@@ -72,6 +72,7 @@ internal class TopicsService(
             Streams = { pages.Select(ClientMessages.Of) },
             LastOffset = pages[0].LastOffset,
             LogId = view.ClusterId,
+            ConfirmsCachedStates = request.Decider != 0 && RequiredLog.OfCachedStates(call) != 0,
         };
     }
 

@@ -9,6 +9,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Events;
+using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
@@ -20,8 +21,10 @@ using WireOperation = ActorCluster.Machine.Wire.Operation;
 namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Reads the input of a commit's activity.</summary>
+/// <param name="json">The input.</param>
+/// <param name="logId">See <see cref="RequiredLog.OfCachedStates"/>.</param>
 /// <exception cref="FormatException">The text is not a commit. The message names the place.</exception>
-internal delegate TurnCommit CommitReader(string json);
+internal delegate TurnCommit CommitReader(string json, ulong logId);
 
 /// <summary>The comparisons of <paramref name="Keys"/> are the conditions. The history keeps <paramref name="Json"/>.</summary>
 internal sealed record TurnCommit(
@@ -41,6 +44,9 @@ internal sealed class CommitActions(
     /// <summary>The name of the space; null for the default space.</summary>
     public string? Space { get; init; }
 
+    /// <summary>Whether the members can record the turn after a commit in the commit's entry.</summary>
+    public bool TakeFollowingTurns => formats.IsSureOf(LogFormat.ThatAdded(LogKind.ShortDecisions));
+
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
     /// <param name="call">The worker's call, whose permissions count.</param>
@@ -48,7 +54,7 @@ internal sealed class CommitActions(
     {
         try
         {
-            var commit = read(action.Data ?? "");
+            var commit = read(action.Data ?? "", RequiredLog.OfCachedStates(call));
             var (keys, streams, batches, json) = commit;
             action = action with { Data = json, Tags = TagsOf(action, commit) };
             if (commit.Refusal is { } refused)
@@ -69,7 +75,8 @@ internal sealed class CommitActions(
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
-            if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)], streams.Count) is { } problem)
+            var conditions = RequireStreamVersion.CountTowardLimit(streams);
+            if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)], conditions) is { } problem)
             {
                 return action with { Failure = new("no_space", problem) };
             }

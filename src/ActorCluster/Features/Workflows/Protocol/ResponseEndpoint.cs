@@ -36,15 +36,16 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     /// <summary>Reads one completion of a batch. The inner task no longer uses the call, and ends when the log has the response.</summary>
     public async Task<Task> BeginAsync(Completion completion, UnaryCall call)
     {
+        var following = ReadFollowingTurn(completion);
         if (completion.Activity.IsEmpty)
         {
-            return await BeginTurnAsync(P.OrchestratorResponse.Parser.ParseFrom(completion.Turn), call);
+            return await BeginTurnAsync(P.OrchestratorResponse.Parser.ParseFrom(completion.Turn), call, following);
         }
 
         var wire = P.ActivityResponse.Parser.ParseFrom(completion.Activity);
         var result = Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire));
         var early = completion.Turn.IsEmpty ? null : await ReadEarlyTurnAsync(wire.CompletionToken, completion, call);
-        return responses.RecordAsync(result with { NextTurn = early });
+        return responses.RecordAsync(result with { NextTurn = early, TurnAfterCommit = early is null ? null : following });
     }
 
     private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, UnaryCall, Task> record)
@@ -83,10 +84,10 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     private static P.TaskFailureDetails? BrokenCallIn(P.OrchestratorResponse wire) =>
         wire.Actions is [{ CompleteOrchestration.FailureDetails: { ErrorType: "Grpc.Core.RpcException" } broken }] ? broken : null;
 
-    private Task CompleteTurnAsync(P.OrchestratorResponse wire, UnaryCall call) => BeginTurnAsync(wire, call).Unwrap();
+    private Task CompleteTurnAsync(P.OrchestratorResponse wire, UnaryCall call) => BeginTurnAsync(wire, call, following: null).Unwrap();
 
 #pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
-    private async Task<Task> BeginTurnAsync(P.OrchestratorResponse wire, UnaryCall call)
+    private async Task<Task> BeginTurnAsync(P.OrchestratorResponse wire, UnaryCall call, IReadOnlyList<WorkflowEvent>? following)
     {
         if (BrokenCallIn(wire) is { } broken)
         {
@@ -108,7 +109,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
             return DropTurnAsync(wire.CompletionToken, obstacle);
         }
 
-        return responses.RecordAsync(response, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
+        return responses.RecordAsync(response with { TurnAfterCommit = following }, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
     }
 
     /// <summary>Returns null for a response that is left to an ordinary turn, such as one with an invalid action.</summary>
@@ -122,6 +123,26 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
             && await commits.ObstacleOfWaitsAsync(response, call.RequestAborted) is null
                 ? new(basis, completion.EarlyUnixMs, response.Events)
                 : null;
+    }
+
+    /// <summary>Returns null for a response that is left to an ordinary turn, such as before log format 11.</summary>
+    private IReadOnlyList<WorkflowEvent>? ReadFollowingTurn(Completion completion)
+    {
+        if (completion.TurnAfterCommit.IsEmpty || !commits.TakeFollowingTurns)
+        {
+            return null;
+        }
+
+        var wire = P.OrchestratorResponse.Parser.ParseFrom(completion.TurnAfterCommit);
+        try
+        {
+            var events = WorkerActions.EventsOf(wire);
+            return wire is { IsPartial: false, ChunkIndex: null or 0 } && events.TrueForAll(FollowingTurn.MayHave) ? events : null;
+        }
+        catch (FormatException)
+        {
+            return null; // The ordinary turn reports it.
+        }
     }
 #pragma warning restore CS0612
 

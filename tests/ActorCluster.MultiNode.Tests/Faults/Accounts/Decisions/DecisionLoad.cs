@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
@@ -51,6 +53,37 @@ internal sealed class DecisionLoad : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Two clients outlive restores. In each round, the restore loses a deposit of one client, and the other makes a different deposit at
+    /// the same version and offset. The first client's cache then differs from the stream only by its log.
+    /// </summary>
+    public async Task RunWithRestoresAsync(int seed, int rounds)
+    {
+        var random = new Random(seed);
+        using var first = NewRestoredClient(random.Next());
+        using var second = NewRestoredClient(random.Next());
+        for (var round = 0; round < rounds; round++)
+        {
+            var account = DecisionPlan.Accounts[random.Next(DecisionPlan.Accounts.Length)];
+            var kept = _calls.ToList();
+            using var backup = new MemoryStream();
+            await _node.Cluster.Backups.SaveAsync(backup);
+            await RequestAsync(first, new($"{round}.lost", DecisionSite.Store, [new(account, 100)]));
+            await _node.RestoreAsync(backup.ToArray());
+            _calls.Clear();
+            kept.ForEach(_calls.Enqueue);
+
+            await RequestAsync(second, new($"{round}.other", DecisionSite.Store, [new(account, 30)]));
+            var site = round % 2 == 0 ? DecisionSite.Store : DecisionSite.Request;
+            await RequestAsync(first, new($"{round}.cached", site, [new(account, 1)]));
+            var plans = Enumerable.Range(0, DecisionsPerRound).Select(number => DecisionPlan.Generate($"{round}.{number}", random, true));
+            foreach (var plan in plans.Where(plan => plan.Site is DecisionSite.Store or DecisionSite.Request))
+            {
+                await RequestAsync(random.Next(2) == 0 ? first : second, plan);
+            }
+        }
+    }
+
     public async Task<List<string>> JudgeAsync()
     {
         var postings = await _node.Cluster.Topics.ReadAsync(Account.Topic).Select(PostingOf).ToListAsync();
@@ -79,6 +112,17 @@ internal sealed class DecisionLoad : IAsyncDisposable
         _application.AddTo(builder.Services, defaults);
         _instances.Add(builder.Build());
         await Task.Run(() => _instances[^1].StartAsync());
+        UnreadStates.Of(((ActorClusterClient)_instances[^1].Services.GetRequiredService<IActorCluster>()).Calls).ReadsAfterMiss = 0;
+    }
+
+    private ActorClusterClient NewRestoredClient(int seed)
+    {
+        var calls = new ClusterCalls(new FlakyTransport(new CurrentNode(_node), seed), ((ActorClusterClient)_node.Cluster).Calls.RetryFor);
+        calls.State.Get<Refusals>().Declared = [new(typeof(PlannedDecisions.ShortfallException), Status: null)];
+        calls.State.Get<Refusals>().AreRequired = true;
+        UnreadStates.Of(calls).AreOn = true;
+        UnreadStates.Of(calls).ReadsAfterMiss = 0;
+        return new(calls);
     }
 
     private Task SendAsync(DecisionPlan plan, IHost instance) => plan.Site switch

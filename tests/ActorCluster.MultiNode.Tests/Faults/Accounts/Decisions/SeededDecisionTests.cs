@@ -7,8 +7,8 @@ using Xunit.Abstractions;
 namespace ActorCluster.MultiNode.Tests.Faults.Accounts.Decisions;
 
 /// <summary>
-/// A seed picks decisions on the accounts, their conflicts, failing loads, lost responses and repeats. It does not decide how the threads
-/// interleave.
+/// A seed picks decisions on the accounts, their conflicts, outdated caches, failing loads, lost responses and repeats. It does not decide
+/// how the threads interleave.
 /// </summary>
 public sealed class SeededDecisionTests(ITestOutputHelper output)
 {
@@ -34,6 +34,22 @@ public sealed class SeededDecisionTests(ITestOutputHelper output)
                 Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));
                 Assert.Contains(load.Calls, call => call is { End: DecisionEnd.Refused, Seen.Count: > 1 });
             });
+        }
+    }
+
+    [Fact]
+    public async Task No_outcome_comes_from_a_state_that_a_restore_has_lost()
+    {
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(1, 10)))
+        {
+            await using var node = await ActorClusterTestHost.StartAsync(services =>
+                services.AddActorClusterService("decisions", ReleaseDefaults.V0_11));
+            await using var load = new DecisionLoad(node);
+
+            await load.RunWithRestoresAsync(seed, rounds: 4);
+
+            var violations = await load.JudgeAsync();
+            Assert.True(violations.Count == 0, $"seed {seed}: {string.Join(Environment.NewLine, violations)}");
         }
     }
 }

@@ -1,0 +1,107 @@
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Formats;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
+using Xunit;
+using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
+
+namespace ActorCluster.Core.Tests.Workflows;
+
+public sealed class FollowingTurnTests
+{
+    private readonly WorkflowRig _rig = new();
+
+    public FollowingTurnTests()
+    {
+        _rig.Connect();
+        _rig.Start("a");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_decision_and_the_turn_after_it_take_one_entry_and_leave_the_history_of_two(bool ends)
+    {
+        var next = ends ? End() : Activity(1);
+        var plain = new FollowingTurnTests()._rig;
+        plain.Turn("a", Decision(0));
+        plain.Turn("a", next);
+
+        _rig.Do(Following(Decision(0), next));
+
+        Assert.Equal(plain.History("a"), _rig.History("a"), (left, right) => left with { Tags = null } == right with { Tags = null });
+        Assert.Equal((plain.Info("a")!.Status, plain.Running()), (_rig.Info("a")!.Status, _rig.Running()));
+        Assert.Equal(plain.State.Applied.Index.Value - 1, _rig.State.Applied.Index.Value);
+    }
+
+    [Theory]
+    [InlineData("the commit fails")]
+    [InlineData("the commit has no decision")]
+    [InlineData("the turn has another action")]
+    [InlineData("an event has come")]
+    [InlineData("canceled")]
+    [InlineData("the time has moved on")]
+    [InlineData("it commits again")]
+    [InlineData("it fails")]
+    [InlineData("its code has changed")]
+    public void A_turn_that_does_not_fit_leaves_the_rows_of_the_decision_alone(string change)
+    {
+        var plain = new FollowingTurnTests();
+        plain._rig.Apply(plain.OutdatedBy(change) with { TurnAfterCommit = null });
+        _rig.Apply(OutdatedBy(change));
+
+        Assert.Equal(plain._rig.Rows(), _rig.Rows());
+    }
+
+    [Fact]
+    public void A_completion_keeps_its_following_turn_and_its_offsets_in_the_log_and_needs_format_11_for_either()
+    {
+        var decision = Decision(0);
+        RequireStreamVersion[] conditions = [new("t", "k", 0) { LastOffset = 0 }, new("t", "l", 2) { LastOffset = 7 }, new("t", "m", 1)];
+        var cached = Following(decision with { Commit = decision.Commit! with { StreamConditions = conditions } }, End());
+
+        var decoded = (CompleteWork)WorkflowCoding.Decode(WorkflowCoding.Encode(cached));
+
+        Assert.Equal(conditions, decoded.Events[0].Commit!.StreamConditions);
+        Assert.Equal([End()], decoded.TurnAfterCommit!);
+        Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(cached with { TurnAfterCommit = null }));
+        Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(Following(decision, End())));
+    }
+
+    private static WorkflowEvent Decision(int task, params KeyCompare[] conditions) =>
+        CommitTests.Commit(task, 1, conditions) with { Tags = new Dictionary<string, string> { [WorkflowTags.CommitResult] = "7" } };
+
+    private CompleteWork Following(WorkflowEvent action, WorkflowEvent next) =>
+        new(_rig.TurnOf("a").Token, WorkKind.Turn, [action]) { TurnAfterCommit = [next] };
+
+    private CompleteWork OutdatedBy(string change)
+    {
+        var exists = new KeyCompare(KeyRange.Single(new byte[] { 9 }), CompareTarget.Version, CompareResult.Greater);
+        var completion = Following(Decision(0), Activity(5));
+        switch (change)
+        {
+            case "the commit fails":
+                return completion with { Events = [Decision(0, exists)] };
+            case "the commit has no decision":
+                return completion with { Events = [CommitTests.Commit(0, 1)] };
+            case "the turn has another action":
+                return completion with { Events = [Decision(0), Activity(1)] };
+            case "it commits again":
+                return completion with { TurnAfterCommit = [CommitTests.Commit(1, 2)] };
+            case "it fails":
+                return completion with { TurnAfterCommit = [Failed("Broken", "it broke")] };
+            case "its code has changed":
+                return completion with { TurnAfterCommit = [Activity(0)] };
+            case "an event has come":
+                _rig.Do(new RaiseWorkflowEvent("a", "e", "1"));
+                return completion;
+            case "canceled":
+                _rig.Do(new CancelWorkflow("a", null));
+                return completion;
+            default:
+                _rig.NowUnixMs += EarlyTurn.MaxAgeMs + 1;
+                return completion;
+        }
+    }
+}

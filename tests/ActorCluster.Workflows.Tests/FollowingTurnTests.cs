@@ -1,0 +1,133 @@
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Workflows;
+using ActorCluster.Workflows.Replay;
+using Microsoft.DurableTask;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>The turn after a decision, which runs before the decision is stored.</summary>
+public sealed class FollowingTurnTests : ServiceDeployments
+{
+    private int _decisions;
+    private int _runs;
+
+    /// <summary>A busy machine can make any one turn too late, so the test repeats the workflow.</summary>
+    [Theory]
+    [InlineData(ReleaseDefaults.V0_10, 5)]
+    [InlineData(ReleaseDefaults.V0_11, 3)]
+    public async Task Two_decisions_around_an_activity_take_these_entries(ReleaseDefaults defaults, int entries)
+    {
+        await DeployServiceAsync(Tasks, defaults);
+        var number = 0;
+
+        await Eventually.HoldsAsync($"a workflow takes {entries} entries", async () =>
+        {
+            var before = await EntriesAsync();
+            var end = await EndAsync(await StartAsync($"{++number}"));
+            Assert.Equal($"{2 * number}", end.SerializedOutput);
+            return await EntriesAsync() - before == entries;
+        });
+
+        Assert.Equal(number, await WorkflowReplay.VerifyAsync(Cluster.ExportWorkflowHistoriesAsync("flow"), Tasks));
+
+        static void Tasks(DurableTaskRegistry tasks) => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            await FillAsync(context);
+            await context.CallActivityAsync("step", "a");
+            return await FillAsync(context);
+        });
+    }
+
+    [Fact]
+    public async Task Nothing_follows_from_the_result_of_a_commit_that_has_lost_its_race()
+    {
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", async context =>
+            {
+                var left = await context.CommitAsync("fill", async commit =>
+                {
+                    var shelf = await commit.UpdateAsync<Shelf>("cups", _ => [new Filled(1)]);
+                    await (Interlocked.Increment(ref _decisions) == 1 ? FillElsewhereAsync() : Task.CompletedTask);
+                    return shelf!.Left;
+                });
+                await context.CallActivityAsync("step", $"{left}");
+            }),
+            ReleaseDefaults.V0_11);
+
+        await EndAsync(await StartAsync());
+
+        Assert.Equal("11", Steps);
+    }
+
+    [Fact]
+    public async Task Replays_see_the_times_and_results_that_the_early_runs_have_seen()
+    {
+        await DeployServiceAsync(
+            tasks => tasks.AddActivityFunc<string, string>("echo", (_, text) => text).AddOrchestratorFunc("flow", async context =>
+            {
+                var matches = 0;
+                for (var step = 0; step < 10; step++)
+                {
+                    var left = await FillAsync(context);
+                    var seen = $"{context.CurrentUtcDateTime:O} {context.NewGuid()} {left}";
+                    matches += await context.CallActivityAsync<string>("echo", seen) == seen ? 1 : 0;
+                }
+
+                return matches;
+            }),
+            ReleaseDefaults.V0_11);
+
+        var ends = await Task.WhenAll(Enumerable.Range(0, 3).Select(async number => await EndAsync(await StartAsync($"{number}"))));
+
+        Assert.All(ends, end => Assert.Equal("10", end.SerializedOutput));
+    }
+
+    [Fact]
+    public async Task Code_between_two_decisions_runs_early_only_for_the_first_instance()
+    {
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", async context =>
+            {
+                await FillAsync(context);
+                Interlocked.Add(ref _runs, context.IsReplaying ? 0 : 1);
+                return await FillAsync(context);
+            }),
+            ReleaseDefaults.V0_11);
+
+        foreach (var number in new[] { 1, 2, 3, 4 })
+        {
+            Assert.Equal($"{2 * number}", (await EndAsync(await StartAsync($"{number}"))).SerializedOutput);
+        }
+
+        Assert.InRange(_runs, 4, 5);
+    }
+
+    [Fact]
+    public async Task A_step_does_not_decide_on_the_cached_state_of_a_deleted_topic()
+    {
+        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", FillAsync), ReleaseDefaults.V0_11);
+        await EndAsync(await StartAsync("first"));
+        await Cluster.Streams.Of<Shelf>().LoadAsync("cups");
+        await Cluster.Topics.DeleteAsync("shelves");
+        await FillElsewhereAsync();
+
+        Assert.Equal("11", (await EndAsync(await StartAsync())).SerializedOutput);
+    }
+
+    private static Task<int> FillAsync(TaskOrchestrationContext context) =>
+        context.UpdateAsync<Shelf, int>("cups", _ => [new Filled(1)], shelf => shelf!.Left);
+
+    private Task FillElsewhereAsync()
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(async () =>
+            {
+                using var other = Node.CreateClient();
+                await other.Streams.Of<Shelf>().UpdateAsync("cups", _ => [new Filled(10)]);
+            });
+        }
+    }
+}
