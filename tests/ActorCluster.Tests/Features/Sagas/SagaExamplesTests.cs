@@ -44,7 +44,7 @@ public class SagaExamplesTests(SagaHost host)
 
     private Task<string> StartAsync(string name, string id, object input)
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "src", "docs", "guides", "json-sagas.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "src", "docs", "guides", "sagas.md"));
         var json = page.Split($"```json {name}.json")[1].Split("```")[0].Replace("127.0.0.1:8081", $"{host.Node.Settings.Self.Http}");
         using var document = JsonDocument.Parse(json);
         Assert.True(SagaSchemaTests.Schema.Evaluate(document.RootElement).IsValid);
