@@ -21,7 +21,7 @@ public sealed class PortableCommandsTests
 
     public static TheoryData<string> FirstPages =>
     [
-        "README.md", ".github/CONTRIBUTING.md", "tests/README.md",
+        "README.md", ".github/CONTRIBUTING.md", "tests/README.md", $"{ServiceTemplate.Folder}/README.md",
         "src/docs/getting-started.md", "src/docs/tutorial.md", "src/docs/guides/hosting.md",
         .. PackageReadme.All.Select(readme => readme.Page.Name),
     ];

@@ -87,6 +87,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
     private static async Task RunTemplateAsync(PackedClone packed)
     {
         var folder = await CreateServiceAsync(packed, "shop");
+        Assert.StartsWith("# shop", await File.ReadAllTextAsync(Path.Combine(folder, "README.md")), StringComparison.Ordinal);
         await RunServiceAsync(folder);
         Assert.True(Directory.Exists(Path.Combine(folder, "Service", "node-data", "n1")));
         await RefuseChangingWorkflowAsync(Path.Combine(folder, "Service"));
