@@ -182,7 +182,8 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(decide);
         using var runner = new RequestRunner<TResult>(Calls.Pinned(), decide, cancellationToken);
-        return await runner.RunAsync().ConfigureAwait(false);
+        await runner.RunAsync().ConfigureAwait(false);
+        return runner.Result;
     }
 
     /// <inheritdoc />

@@ -11,7 +11,7 @@ namespace ActorCluster.Client;
 /// <param name="cancellation">Gives up.</param>
 internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, CancellationToken cancellation) : DecisionRunner, IDisposable
 {
-    private IDisposable? _turn;
+    private CancellationTokenSource? _turn;
     private (List<StreamName> Streams, TimeSpan Time)? _claim;
     private TimeSpan _took;
 
@@ -26,7 +26,11 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
 
     protected CancellationToken Cancellation => cancellation;
 
-    public void Dispose() => Interlocked.Exchange(ref _turn, null)?.Dispose();
+    public void Dispose()
+    {
+        using var turn = Interlocked.Exchange(ref _turn, null);
+        turn?.Cancel();
+    }
 
     /// <summary>Runs the code, and adds its commits to <see cref="Commits"/>. The result is done if they may be sent.</summary>
     protected abstract Task<DecisionAttempt> DecideAsync();
@@ -65,7 +69,8 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
         if (ContestedAfter(lost.Condition) is { Count: > 0 } streams)
         {
             _claim = (streams, DecisionRules.ClaimAfter(EarlierLosses.Count + Number, _took));
-            _turn = await StreamQueues.Of(calls!).EnterAsync(streams, calls!.Clock, cancellation).ConfigureAwait(false);
+            _turn = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            await StreamQueues.Of(calls!).EnterAsync(streams, calls!.Clock, _turn.Token).ConfigureAwait(false);
         }
 
         return true;
@@ -78,12 +83,8 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
     /// <summary>A stream that was only loaded counts only if a conflict names it, because all commits may load it.</summary>
     private List<StreamName> ContestedAfter(FailedCondition? lost)
     {
-        var streams = Commits.SelectMany(commit => commit.DecidedStreams).ToList();
-        if (calls is not null && lost is { Kind: FailedCondition.OfStream })
-        {
-            streams.Add(new(calls.Space, lost.Topic, lost.Key));
-        }
-
-        return streams;
+        var namesStream = calls is not null && lost is { Kind: FailedCondition.OfStream };
+        StreamName[] named = namesStream ? [new(calls!.Space, lost!.Topic, lost.Key)] : [];
+        return [.. Commits.SelectMany(commit => commit.DecidedStreams), .. named];
     }
 }

@@ -9,21 +9,16 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     : CommitRunner(calls, calls.Clock, cancellation)
 {
     private readonly ClusterCalls _calls = calls;
-    private TResult _result = default!;
+
+    public TResult Result { get; private set; } = default!;
 
     protected override string Name => "the function of a commit";
-
-    public async Task<TResult> RunAsync()
-    {
-        await RunAttemptsAsync().ConfigureAwait(false);
-        return _result;
-    }
 
     protected override Task<DecisionAttempt> DecideAsync()
     {
         var commit = new AtomicCommit { Loads = NewLoads(), HeadersOfParts = () => EventHeaders.Of(_calls).Collect() };
         Commits.Add(commit);
-        return commit.OutcomeOfAsync(commit.FillInFunctionAsync(async filled => _result = await decide(filled).ConfigureAwait(false)));
+        return commit.OutcomeOfAsync(commit.FillInFunctionAsync(async filled => Result = await decide(filled).ConfigureAwait(false)));
     }
 
     protected override Task<DecisionAttempt> SendAsync()

@@ -64,8 +64,11 @@ internal sealed class EventDispatcher(
         {
             if (definition.Methods.Choose(received, log.OtherType) is { } method)
             {
-                using var runner = new HandlerRunner(received, commit => RunAsync(method, commit), next, log, _pollingTime, cancellation);
-                await runner.RunAsync(obstacle => _obstacle = obstacle).ConfigureAwait(false);
+                using var runner = new HandlerRunner(received, commit => RunAsync(method, commit), next, log, _pollingTime, cancellation)
+                {
+                    Report = obstacle => _obstacle = obstacle,
+                };
+                await runner.RunAsync().ConfigureAwait(false);
             }
         }
         catch (Exception cause)

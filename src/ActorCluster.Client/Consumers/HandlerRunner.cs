@@ -19,14 +19,8 @@ internal sealed class HandlerRunner(
 {
     private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
 
-    private Action<WorkProblem?> _report = null!;
-
-    /// <param name="report">Is told why the cluster cannot take the commit, or null if it has taken it.</param>
-    public Task RunAsync(Action<WorkProblem?> report)
-    {
-        _report = report;
-        return RunAttemptsAsync();
-    }
+    /// <summary>Is told why the cluster cannot take the commit, or null if it has taken it.</summary>
+    public required Action<WorkProblem?> Report { get; init; }
 
     /// <summary>A test's fault mode may run the handler twice, as after a crash before the commit. The last run counts.</summary>
     protected override async Task<DecisionAttempt> DecideAsync()
@@ -43,7 +37,7 @@ internal sealed class HandlerRunner(
         var attempt = await commit.OutcomeOfSendingAsync(sending, received.Batch.Calls.Values).ConfigureAwait(false);
         if (attempt.Cause is null)
         {
-            _report(null);
+            Report(null);
         }
         else if (received.IsSettled)
         {
@@ -63,7 +57,7 @@ internal sealed class HandlerRunner(
             return await base.OutlastAsync(verdict, attempt).ConfigureAwait(false);
         }
 
-        _report(verdict == Verdict.Outage ? WorkProblem.Of((ActorClusterException)attempt.Cause!, otherwise: ProblemCause.Work) : null);
+        Report(verdict == Verdict.Outage ? WorkProblem.Of((ActorClusterException)attempt.Cause!, otherwise: ProblemCause.Work) : null);
         log.Postponed(received, attempt.Cause!);
         await received.ReleaseAsync(PostponeFor, Cancellation).ConfigureAwait(false);
         return false;

@@ -80,7 +80,9 @@ public static class DecisionExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(decide);
-        return await new DecisionStep<TResult>(context, $"{WorkflowExtensions.CommitActivity}:{name}", decide).RunAsync();
+        var step = new DecisionStep<TResult>(context, $"{WorkflowExtensions.CommitActivity}:{name}", decide);
+        await step.RunAsync();
+        return step.Result;
     }
 
     /// <summary>

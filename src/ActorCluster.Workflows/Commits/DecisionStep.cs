@@ -13,15 +13,10 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
 {
     private readonly RunningTurn? _turn = RunningTurn.Current;
     private (int Count, FailedCondition? Condition) _losses;
-    private TResult _result = default!;
+
+    public TResult Result { get; private set; } = default!;
 
     protected override bool KeepsContext => true;
-
-    public async Task<TResult> RunAsync()
-    {
-        await RunAttemptsAsync();
-        return _result;
-    }
 
     /// <summary>Losers that retried together would lose together again. Histories without named conditions replay that.</summary>
     protected override Task<DecisionAttempt> AttemptAsync() =>
@@ -36,20 +31,15 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
     protected override async Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt)
     {
         _losses = verdict == Verdict.LostRace ? (1, attempt.Condition) : default;
-        if (!await CommitPauses.WaitAsync(context, Number, attempt.Cause!.Message, needsTime: verdict == Verdict.Outage))
-        {
-            throw attempt.Cause;
-        }
-
-        return true;
+        var goesOn = await CommitPauses.WaitAsync(context, Number, attempt.Cause!.Message, needsTime: verdict == Verdict.Outage);
+        return goesOn ? true : throw attempt.Cause;
     }
 
     private async Task<DecisionAttempt> CallAsync()
     {
         try
         {
-            var input = new DecisionInput(DecideAsync, _losses);
-            _result = await context.CallActivityAsync<TResult>(activity, input);
+            Result = await context.CallActivityAsync<TResult>(activity, new DecisionInput(DecideAsync, _losses));
             return DecisionAttempt.Done;
         }
         catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)

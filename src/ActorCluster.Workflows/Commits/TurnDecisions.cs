@@ -61,7 +61,7 @@ internal sealed class TurnDecisions(
 
         _mayWait = mayWait;
         EarlierLosses = _steps.Select(step => step.Input.Losses).DefaultIfEmpty().MaxBy(losses => losses.Count);
-        await RunAttemptsAsync().ConfigureAwait(false);
+        await RunAsync().ConfigureAwait(false);
         if (Array.Find(_outcomes, outcome => outcome.Bug is not null) is { } broken)
         {
             review.StallAtBug(response, broken.Step, broken.Bug!);
@@ -104,7 +104,7 @@ internal sealed class TurnDecisions(
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
         var headers = CommitChecks.HeadersOf(step);
-        var (commit, result, attempt) = await RunAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
+        var (commit, result, attempt) = await FillAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
         if (attempt.Cause is not null)
         {
             return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
@@ -118,7 +118,7 @@ internal sealed class TurnDecisions(
 
     private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
     {
-        var (_, look, attempt) = await RunAsync(wait.Name, headers: null, wait.LookAsync).ConfigureAwait(false);
+        var (_, look, attempt) = await FillAsync(wait.Name, headers: null, wait.LookAsync).ConfigureAwait(false);
         if (attempt.Cause is not null)
         {
             return OutcomeOfThrown(wait.Name, attempt, refusal => TurnWaits.ReportFailure(action, ErrorCodes.Refused, refusal));
@@ -131,7 +131,7 @@ internal sealed class TurnDecisions(
     }
 
     /// <summary>Runs a step's function on a new commit. The attempt has the function's exception, if it has thrown one.</summary>
-    private async Task<(AtomicCommit Commit, T? Result, DecisionAttempt Attempt)> RunAsync<T>(
+    private async Task<(AtomicCommit Commit, T? Result, DecisionAttempt Attempt)> FillAsync<T>(
         string step, AddedHeaders? headers, Func<AtomicCommit, Task<T>> function)
     {
         var loads = NewLoads(_refusals)!;

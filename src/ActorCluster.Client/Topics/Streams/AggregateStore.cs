@@ -72,6 +72,8 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
             AppendGuard.Of(calls).RefuseRepeatableUpdate(typeof(T), calls.Space);
         }
 
-        return await new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation).RunAsync().ConfigureAwait(false);
+        var command = new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation);
+        await command.RunAsync().ConfigureAwait(false);
+        return command.Result;
     }
 }

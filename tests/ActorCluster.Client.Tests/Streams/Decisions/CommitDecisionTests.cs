@@ -143,6 +143,22 @@ public sealed class CommitDecisionTests : ProductHost
     }
 
     [Fact]
+    public async Task A_commit_that_hangs_in_its_turn_does_not_hold_up_the_stream()
+    {
+        var runs = 0;
+
+        await Cluster.CommitAsync(async commit =>
+        {
+            await commit.UpdateAsync("cup", Product.Add(100));
+
+            // The second run has the turn, and awaits an update that needs it.
+            await (++runs <= 2 ? Products.UpdateAsync("cup", $"quick-{runs}", Product.Add(1)) : Task.CompletedTask);
+        });
+
+        Assert.Equal((3, 102), (runs, await LeftAsync("cup")));
+    }
+
+    [Fact]
     public async Task Transfers_in_both_directions_take_turns_and_keep_the_sum()
     {
         await Task.WhenAll(Products.UpdateAsync("a", Product.Add(100)), Products.UpdateAsync("b", Product.Add(100)));

@@ -55,8 +55,6 @@ public sealed class DecisionRunnerTests
 
         public List<string> Waits { get; } = [];
 
-        public Task RunAsync() => RunAttemptsAsync();
-
         protected override Task<DecisionAttempt> AttemptAsync() => Task.FromResult(attempts[Number - 1]);
 
         protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost)

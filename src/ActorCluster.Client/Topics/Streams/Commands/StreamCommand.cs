@@ -27,18 +27,22 @@ internal sealed class StreamCommand<T>(
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
     private TimeSpan _hold;
     private TimeSpan _claim;
-    private LoadedStream<T?> _result = null!;
 
-    public async Task<LoadedStream<T?>> RunAsync()
-    {
-        await RunAttemptsAsync().ConfigureAwait(false);
-        return _result;
-    }
+    public LoadedStream<T?> Result { get; private set; } = null!;
 
     /// <summary>A late decision takes its chances with the expected version. If it loses, the others wait for it the next time.</summary>
     protected override async Task<DecisionAttempt> AttemptAsync()
     {
-        var (ticket, basis) = await WaitForTurnAsync().ConfigureAwait(false);
+        Ticket<T> ticket;
+        Basis<T>? basis;
+        do
+        {
+            ticket = new(Number, _hold, _claim, cancellation);
+            StreamQueues.Of(calls).Join(calls, topic, key, ticket);
+            basis = await ticket.WaitAsync().ConfigureAwait(false);
+        }
+        while (basis is null);
+
         var began = calls.Clock.GetTimestamp();
         var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
         var isInTime = ticket.TryHandIn(decision.Proposal);
@@ -54,29 +58,15 @@ internal sealed class StreamCommand<T>(
         if (result.Outcome == AppendOutcome.Failed)
         {
             cancellation.ThrowIfCancellationRequested();
-            return DecisionAttempt.Thrown(result.Cause!);
         }
 
-        if (decision.Thrown is { } thrown)
+        if ((decision.Thrown ?? result.Cause) is { } thrown)
         {
             return DecisionAttempt.Thrown(thrown);
         }
 
-        _result = await ResultOfAsync(basis, decision, result).ConfigureAwait(false);
+        Result = await ResultOfAsync(basis, decision, result).ConfigureAwait(false);
         return DecisionAttempt.Done;
-    }
-
-    private async Task<(Ticket<T> Ticket, Basis<T> Basis)> WaitForTurnAsync()
-    {
-        while (true)
-        {
-            var ticket = new Ticket<T>(Number, _hold, _claim, cancellation);
-            StreamQueues.Of(calls).Join(calls, topic, key, ticket);
-            if (await ticket.WaitAsync().ConfigureAwait(false) is { } basis)
-            {
-                return (ticket, basis);
-            }
-        }
     }
 
     private async Task<Decision> TryDecideAsync(Ticket<T> ticket, Basis<T> basis)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -59,8 +58,7 @@ internal sealed class StreamQueues
             }
 
             await turn.RunAsync(line.Pace, () => line.Members > 1).ConfigureAwait(false);
-            Leave(line, commits: 0);
-            line.Head.Release();
+            Leave(line, commits: 0).Release();
         }
     }
 
@@ -74,10 +72,11 @@ internal sealed class StreamQueues
     }
 
     /// <summary>Waits for a commit's turn at each stream. All commits take their streams in one order, so they cannot deadlock.</summary>
-    /// <returns>Ends the turn.</returns>
-    public async Task<IDisposable> EnterAsync(IEnumerable<StreamName> streams, TimeProvider clock, CancellationToken cancellation)
+    /// <param name="streams">The streams.</param>
+    /// <param name="clock">Ends the turn at each stream after <see cref="MaxTurn"/>.</param>
+    /// <param name="end">Ends the wait and the turn.</param>
+    public async Task EnterAsync(IEnumerable<StreamName> streams, TimeProvider clock, CancellationToken end)
     {
-        var turn = new HeldTurn(this, clock);
         var ordered = streams.Distinct()
             .OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Key, StringComparer.Ordinal);
         foreach (var stream in ordered)
@@ -85,19 +84,18 @@ internal sealed class StreamQueues
             var line = Join(stream, commits: 1);
             try
             {
-                await line.Head.WaitAsync(cancellation).ConfigureAwait(false);
+                await line.Head.WaitAsync(end).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
                 Leave(line, commits: 1);
-                turn.Dispose();
                 throw;
             }
 
-            turn.Add(line);
+            var held = new CancellationTokenSource(MaxTurn, clock);
+            held.Token.Register(() => Leave(line, commits: 1).Release());
+            end.Register(held.Cancel);
         }
-
-        return turn;
     }
 
     private Line Join(StreamName stream, int commits)
@@ -111,7 +109,8 @@ internal sealed class StreamQueues
         }
     }
 
-    private void Leave(Line line, int commits)
+    /// <returns>The head of the line, which the member must release if it holds it.</returns>
+    private SemaphoreSlim Leave(Line line, int commits)
     {
         lock (_gate)
         {
@@ -120,6 +119,8 @@ internal sealed class StreamQueues
             {
                 _lines.Remove(line.Stream);
             }
+
+            return line.Head;
         }
     }
 
@@ -136,40 +137,5 @@ internal sealed class StreamQueues
 
         /// <summary>How many of them belong to commits.</summary>
         public int Commits { get; set; }
-    }
-
-    /// <summary>Its time begins anew with each stream, so a wait for a slow stream does not block the earlier ones for long.</summary>
-    private sealed class HeldTurn : IDisposable
-    {
-        private readonly ConcurrentQueue<Line> _held = [];
-        private readonly StreamQueues _queues;
-        private readonly ITimer _timer;
-
-        public HeldTurn(StreamQueues queues, TimeProvider clock)
-        {
-            _queues = queues;
-            _timer = clock.CreateTimer(_ => Release(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        }
-
-        public void Add(Line line)
-        {
-            _held.Enqueue(line);
-            _timer.Change(MaxTurn, Timeout.InfiniteTimeSpan);
-        }
-
-        public void Dispose()
-        {
-            _timer.Dispose();
-            Release();
-        }
-
-        private void Release()
-        {
-            while (_held.TryDequeue(out var line))
-            {
-                _queues.Leave(line, commits: 1);
-                line.Head.Release();
-            }
-        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client.Topics.Streams.Decisions;
@@ -22,14 +21,23 @@ internal abstract class DecisionRunner
     protected int Number { get; private set; }
 
     /// <summary>Returns when the outcome holds, or <see cref="OutlastAsync"/> has left the decision for later.</summary>
-    protected async Task RunAttemptsAsync()
+    public async Task RunAsync()
     {
         FailedCondition? lostBefore = null;
         for (Number = 1; ; Number++)
         {
             var attempt = await AttemptAsync().ConfigureAwait(KeepsContext);
             var verdict = DecisionRules.Judge(attempt, lostBefore);
-            if (verdict == Verdict.Done || !await FollowAsync(verdict, attempt).ConfigureAwait(KeepsContext))
+            var following = verdict switch
+            {
+                Verdict.Done => Task.FromResult(false),
+                Verdict.LostRace when Number % DecisionRules.MaxAttempts != 0 => WaitAfterLossAsync(attempt),
+                Verdict.LostRace or Verdict.Outage => OutlastAsync(verdict, attempt),
+                Verdict.Unknown when attempt.Cause is not OutcomeUnknownException =>
+                    throw new OutcomeUnknownException($"a response was lost, and then {attempt.Cause!.Message}"),
+                _ => Task.FromException<bool>(attempt.Cause!),
+            };
+            if (!await following.ConfigureAwait(KeepsContext))
             {
                 return;
             }
@@ -49,20 +57,4 @@ internal abstract class DecisionRunner
         verdict == Verdict.Outage
             ? attempt.Cause!
             : new ActorClusterException(ErrorCodes.Conflict, $"other writers came first {Number} times: {attempt.Cause!.Message}"));
-
-    private Task<bool> FollowAsync(Verdict verdict, DecisionAttempt attempt)
-    {
-        if (verdict == Verdict.Unknown && attempt.Cause is not OutcomeUnknownException)
-        {
-            throw new OutcomeUnknownException($"a response was lost, and then {attempt.Cause!.Message}");
-        }
-
-        if (verdict is Verdict.Refused or Verdict.Unknown)
-        {
-            ExceptionDispatchInfo.Throw(attempt.Cause!);
-        }
-
-        var triesAgain = verdict == Verdict.LostRace && Number % DecisionRules.MaxAttempts != 0;
-        return triesAgain ? WaitAfterLossAsync(attempt) : OutlastAsync(verdict, attempt);
-    }
 }
