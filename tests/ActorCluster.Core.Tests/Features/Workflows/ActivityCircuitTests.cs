@@ -276,11 +276,12 @@ public sealed class ActivityCircuitTests
     /// <summary>Every probe fails, and its call is retried. New calls come faster than probes, so the newest is never an old one.</summary>
     [Theory]
     [InlineData("no keys")]
-    [InlineData("one key")]
     [InlineData("own keys")]
+    [InlineData("three keys with backlogs")]
     public void A_new_call_is_among_the_next_two_probes_and_no_call_starves(string keys) => Assert.All(Tier.Seeds(1, 5), seed =>
     {
         var random = new Random(seed);
+        var hasBacklogs = keys == "three keys with backlogs";
         _rig = new();
         ConnectWorkers();
         Move(CircuitStage.Open);
@@ -291,16 +292,41 @@ public sealed class ActivityCircuitTests
             for (var count = round == 0 ? 25 : random.Next(1, 3); count > 0; count--)
             {
                 calls.Add($"call {calls.Count}");
-                _rig.Start(calls[^1]);
-                _rig.Turn(calls[^1], Tagged(0, "step", keys == "no keys" ? [] : [WorkflowTags.Key, keys == "one key" ? "k" : calls[^1]]));
+                CallWithKey(calls[^1], keys == "no keys" ? "" : hasBacklogs && calls.Count < 25 ? $"{calls.Count % 3}" : calls[^1]);
             }
 
             probes.AddRange([FailProbe(), FailProbe()]);
             Assert.Contains(calls[^1], probes.TakeLast(2));
         }
 
-        Assert.Empty(calls.Take(keys == "one key" ? 10 : 25).Except(probes));
+        Assert.Empty(calls.Take(hasBacklogs ? 6 : 25).Except(probes));
     });
+
+    [Fact]
+    public void Probes_take_the_untried_calls_of_one_key_in_their_order()
+    {
+        string[] calls = ["a", "b", "c", "d"];
+        Move(CircuitStage.Open);
+        Array.ForEach(calls, id => CallWithKey(id, "account"));
+
+        Assert.Equal(calls, Enumerable.Range(0, 8).Select(_ => FailProbe()).Distinct().ToList());
+    }
+
+    [Fact]
+    public void A_probe_passes_over_the_newest_call_if_its_key_has_no_room()
+    {
+        _rig.Limit(new(MaxConcurrentPerKey: 1));
+        CallWithKey("running", "busy");
+        Connect(3);
+        Move(CircuitStage.Open);
+        Move(CircuitStage.Open, worker: 3);
+        Array.ForEach(["old", "new"], id => CallWithKey(id, id));
+        CallWithKey("newest", "busy");
+
+        Move(CircuitStage.Probing, worker: 3);
+
+        Assert.Equal("new", Assert.Single(_rig.Held(3)).Id);
+    }
 
     [Fact]
     public void A_retry_gets_a_probe_although_untried_calls_keep_coming()
@@ -391,6 +417,12 @@ public sealed class ActivityCircuitTests
         _rig.Start(id);
         string[] tags = mayFallBack ? [WorkflowTags.Fallback, "true"] : [];
         _rig.Turn(id, [.. Enumerable.Range(0, count).Select(task => Tagged(task, "step", tags))]);
+    }
+
+    private void CallWithKey(string id, string key)
+    {
+        _rig.Start(id);
+        _rig.Turn(id, Tagged(0, "step", key == "" ? [] : [WorkflowTags.Key, key]));
     }
 
     /// <summary>Ends the attempts that a worker holds now, and returns how many those were.</summary>

@@ -161,12 +161,17 @@ internal sealed class WorkQueues
         return oldest?.Item;
     }
 
-    /// <summary>The queue must have an item.</summary>
-    public WorkItem LastOf(QueueName name)
+    /// <summary>The items at the back of a queue.</summary>
+    public List<WorkItem> LastOf(QueueName name, int count)
     {
+        List<WorkItem> items = [];
         using var cursor = _store.Scan(WorkflowTables.Queues, name.Encode(), StoreKey.PrefixEnd(name.Encode()), isDescending: true);
-        cursor.MoveNext();
-        return WorkItem.Find(_store, cursor.Value)!;
+        while (items.Count < count && cursor.MoveNext())
+        {
+            items.Add(WorkItem.Find(_store, cursor.Value)!);
+        }
+
+        return items;
     }
 
     private static bool IsOrdinary(QueueName name) => name is { HasLanes: false, Priority: 0 };

@@ -10,6 +10,9 @@ internal sealed class Backlog
     /// <summary>Bounds the cost of one dispatch when many keys have backlogs.</summary>
     private const int MaxYields = 8;
 
+    /// <summary>Keys that yield or take their turn go to the back, behind the newest item. This covers those of two dispatches.</summary>
+    private const int NewestAmong = (2 * (MaxYields + 1)) + 1;
+
     private readonly Totals _totals;
     private readonly KeyLanes _lanes;
 
@@ -89,14 +92,12 @@ internal sealed class Backlog
         return null;
     }
 
-    /// <summary>The last item of a first one's queue, or of its last key. Returns the first if a limit holds that one.</summary>
-    public WorkItem NewestBehind(WorkItem first)
-    {
-        var queue = QueueName.Of(first);
-        var last = Queues.LastOf(queue);
-        var newest = queue.HasLanes ? _lanes.LastBehind(last) : last;
-        return Limits.HoldOf(newest) is null && !IsUnclassified(newest) ? newest : first;
-    }
+    /// <summary>
+    /// The newest item of a first one's queue that its limit allows. Only the oldest item of each key stands in the queue, so the work of
+    /// one key keeps its order.
+    /// </summary>
+    public WorkItem NewestBehind(WorkItem first) => Queues.LastOf(QueueName.Of(first), NewestAmong)
+        .Where(item => Limits.HoldOf(item) is null && !IsUnclassified(item)).Append(first).MaxBy(item => item.Number)!;
 
     private static bool IsBefore(QueueFront one, QueueFront? other) => other is null
         || one.Queue.Priority > other.Queue.Priority

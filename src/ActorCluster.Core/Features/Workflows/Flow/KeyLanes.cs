@@ -82,15 +82,6 @@ internal sealed class KeyLanes(IStore store, Totals totals, WorkQueues queues)
         }
     }
 
-    /// <summary>The last item of a queued item's lane.</summary>
-    public WorkItem LastBehind(WorkItem queued)
-    {
-        var lane = KeyOf(queued);
-        using var cursor = store.Scan(WorkflowTables.LaneItems, lane, StoreKey.PrefixEnd(lane), isDescending: true);
-        cursor.MoveNext();
-        return WorkItem.Find(store, cursor.Value)!;
-    }
-
     private static byte[] KeyOf(WorkItem item) => QueueName.Of(item).Encode().Text(item.Flow.Key).Span.ToArray();
 
     private void Join(Lane lane, WorkItem first)
