@@ -13,7 +13,8 @@ internal static partial class TimeZoneNames
         : Environment.GetEnvironmentVariable("TZDIR") is { Length: > 0 } given ? given
         : "/usr/share/zoneinfo";
 
-    public static bool IsKnown(string name, string? folder) => FileOf(name, folder) is not null || ReadBuiltIn().Contains(name);
+    public static bool IsKnown(string name, string? folder) =>
+        FileOf(name, folder) is not null || FixedOffset().IsMatch(name) || ReadBuiltIn().Contains(name);
 
     /// <summary>Null if the folder has no such zone.</summary>
     public static string? FileOf(string name, string? folder) =>
@@ -32,4 +33,8 @@ internal static partial class TimeZoneNames
     /// <summary>A name must mean the same at every node. That excludes "localtime", which is a link to the machine's own zone.</summary>
     [GeneratedRegex(@"\A[A-Z][A-Za-z0-9_+-]*(/[A-Z][A-Za-z0-9_+-]*)*\z")]
     private static partial Regex IanaName();
+
+    /// <summary>The nodes' library also takes an offset of up to 18 hours, such as UTC+05:30.</summary>
+    [GeneratedRegex(@"\AUTC[+-]((0[0-9]|1[0-7])(:[0-5][0-9]){0,2}|18(:00){0,2})\z")]
+    private static partial Regex FixedOffset();
 }

@@ -30,6 +30,15 @@ public sealed class TimeZoneNamesTests
     [InlineData("posix/Europe/Berlin", false)]
     [InlineData("localtime", false)]
     [InlineData("Europe", false)]
+    [InlineData("UTC+01", true)]
+    [InlineData("UTC-00", true)]
+    [InlineData("UTC+05:30", true)]
+    [InlineData("UTC-17:59:59", true)]
+    [InlineData("UTC+18:00", true)]
+    [InlineData("UTC+18:01", false)]
+    [InlineData("UTC+1", false)]
+    [InlineData("UTC+0530", false)]
+    [InlineData("UTC01", false)]
     public void A_host_takes_the_zones_that_a_node_takes_with_or_without_the_systems_database(string zone, bool isKnown)
     {
         var definition = new ScheduleDefinition(ScheduleTarget.Event("nights")) { Cron = "0 3 * * *", TimeZone = zone };
