@@ -95,7 +95,7 @@ internal sealed partial class PageShell : IAsyncDisposable
         }
     }
 
-    [GeneratedRegex(@"(?<![\w/])/(etc/(shop|actorcluster|systemd)|opt/shop|var/lib/actorcluster|mnt/backups|usr/local/bin)")]
+    [GeneratedRegex(@"(?<![\w/])/(etc/(shop|actorcluster|systemd)|opt/(shop|actorcluster)|var/lib/actorcluster|mnt/backups|usr/local/bin)")]
     private static partial Regex PagePath();
 
     private string[] Bash(string script) =>

@@ -121,14 +121,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
             _machines[machine] = new($"{_roots}/{machine}", addresses, machine == 0 ? _folder : null);
         }
 
-        // The page asks for a command that any user can run.
-        await Own.CopyAsync(Own, Path.GetDirectoryName(tool)!, $"{_roots}/tool");
-        await Own.RunAsync($"chmod -R a+rX '{_roots}/tool'");
-        foreach (var machine in _machines.Values)
-        {
-            File.CreateSymbolicLink(machine.PlaceOf("/usr/local/bin/actorcluster"), $"{_roots}/tool/actorcluster");
-        }
-
+        File.CreateSymbolicLink(Own.PlaceOf("/usr/local/bin/actorcluster"), tool);
         await ManageDatabaseAsync(database);
     }
 
@@ -190,9 +183,11 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         var settings = Take("cluster.conf");
         var start = Take("systemctl");
         var unit = await File.ReadAllTextAsync(new ManualPage("hocon/systemd/actorcluster@.service").FullPath);
+        var tool = Path.GetDirectoryName(await packed.InstallToolOnceAsync())!;
         foreach (var number in Machines)
         {
             var machine = _machines[number];
+            await machine.CopyAsync(Own, tool, "/opt/actorcluster");
             machine.Save("/etc/systemd/system/actorcluster@.service", unit);
             machine.Save("/etc/actorcluster/cluster.conf", settings);
             foreach (var file in new[] { "orders.backup", $"n{number}.pem", $"n{number}.key" })
