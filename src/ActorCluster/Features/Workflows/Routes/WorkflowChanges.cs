@@ -204,7 +204,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
         WorkflowNames.Stuck => null,
         WorkflowNames.Commit => "the commit fails, and changes nothing",
         _ when result is null => "it gets no result, which its code reads as false, 0 or null",
-        _ => $"it gets the result {WaitText.Cut(result)}",
+        _ => $"it gets the result {WaitText.Cut(result)}, or a failed attempt if its code expects another type",
     };
 
     private static WorkflowOperation Guarded(WorkflowInfo instance, WorkflowOperation change) =>

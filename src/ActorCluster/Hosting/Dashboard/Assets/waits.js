@@ -41,7 +41,7 @@ const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind
 
 const outcomeOf = result => result === ''
   ? 'The workflow gets no result. Its code reads that as false, 0 or null, which may mean "declined".'
-  : `The workflow gets the result ${visible(shorten(result, 200))}`;
+  : `The workflow gets the result ${visible(shorten(result, 200))}, or a failed attempt if its code expects another type.`;
 
 /** Asks for a skipped activity's result, and says what the workflow's code will see. */
 function resultField() {
@@ -68,7 +68,7 @@ function activityButtons(id, { taskId: task, activity, problem }, waits) {
     }, ({ reason }) => change(id, 'fail', { ...choice, reason })),
     confirmed('Skip', {
       question: `Skip ${name}?`,
-      effect: isCommit ? 'The commit fails, and changes nothing.' : `The activity is not tried again. ${warning}`,
+      effect: isCommit ? 'The commit fails, and changes nothing.' : `The workflow stops waiting for the activity. ${warning}`,
       input: !isCommit && resultField(),
       done,
     }, ({ result }) => change(id, 'skip', choice, result?.trim())),
