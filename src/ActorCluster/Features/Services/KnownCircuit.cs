@@ -30,19 +30,20 @@ internal sealed record KnownCircuit(string? Space, GuardedActivity Activity, Wor
 
     private string InSpace => Space is null ? "" : $" in space '{Space}'";
 
-    /// <summary>The space may be a tenant's, so it counts as a cause.</summary>
-    public string Warning(bool withCauses) => CircuitText.Held(Activity, withCauses, withCauses ? InSpace : "");
+    /// <summary>Has the words of the node's warning, so that a status prints one. The space may be a tenant's, and so is a cause.</summary>
+    public string Warning(bool withCauses) =>
+        (withCauses && Space is not null ? $"space {Space}: " : "") + CircuitText.Held(Activity, withCauses);
 }
 
 /// <summary>The words for open circuits. Without causes they have only the error's type, because its message can quote data.</summary>
 internal static class CircuitText
 {
-    public static string Held(GuardedActivity activity, bool withCauses, string where = "")
+    public static string Held(GuardedActivity activity, bool withCauses)
     {
         var bound = activity.Waiting == GuardedActivity.MaxWaiting ? "at least " : "";
         var calls = bound + PlainText.Count(activity.Waiting, "call", "calls");
         var verb = activity.Waiting == 1 ? "waits" : "wait";
-        return $"{calls} of activity '{PlainText.OneLine(activity.Name)}'{where} {verb} behind open circuits"
+        return $"{calls} of activity '{PlainText.OneLine(activity.Name)}' {verb} behind open circuits"
             + LastError(activity.LastFailed, withCauses);
     }
 

@@ -70,7 +70,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
                 TimeAsync("the warning", clock, shop.WhenWarnedAsync($"^{Held}{type}$")), TimeAsync("the alert", clock, alert, Alerted));
 
             Assert.EndsWith($"calls of Charge wait behind open circuits. The last error: {type}", await alert);
-            Assert.Contains(error, Assert.Single(await shop.ReadOverviewAsync()));
+            Assert.Contains(error, Assert.Single(await shop.Root.ReadOverviewAsync()));
             var service = Assert.Single(await shop.Root.ListServicesAsync());
             Assert.Equal("degraded", service.State);
             Assert.Contains(error, Assert.Single(service.Warnings));
@@ -173,7 +173,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
             TimeAsync("the alert", clock, alert, Alerted),
             TimeAsync("the warning", clock, shop.WhenWarnedAsync($"instance {victim.Id} of service 'orders' {fault.Warning}")),
             WhenContinuedAsync(fault.Continued, other, held, clock));
-        output.WriteLine($"the overview: {string.Join(" | ", await shop.ReadOverviewAsync())}");
+        output.WriteLine($"the overview: {string.Join(" | ", await shop.Root.ReadOverviewAsync())}");
 
         var service = Assert.Single(await shop.Root.ListServicesAsync());
         Assert.Contains(service.Instances, instance => instance.Id == other.Id && instance.State is "working" or "degraded");

@@ -14,6 +14,13 @@ internal static class ServiceCalls
     public static async Task<IReadOnlyList<ServiceReply>> ListServicesAsync(this ActorClusterClient cluster) =>
         (await cluster.Calls.GetAsync(ServiceList.Path, CancellationToken.None)).Read<ServiceList>().Services;
 
+    /// <summary>The lines of the dashboard's overview.</summary>
+    public static async Task<List<string>> ReadOverviewAsync(this ActorClusterClient cluster) =>
+    [
+        .. (await cluster.Calls.GetAsync("/ui/api/overview", default)).GetProperty("concerns").EnumerateArray()
+            .Select(each => $"{each.GetProperty("text")}"),
+    ];
+
     /// <summary>Fails after a minute, with the service as it was last seen.</summary>
     public static async Task<ServiceReply> WaitForServiceAsync(
         this ActorClusterClient cluster, string name, string what, Func<ServiceReply, bool> holds)

@@ -16,10 +16,10 @@ public sealed class ShopDeployment : IAsyncLifetime
     public const string Service = "orders";
     public const string WorkflowPrefix = "+workflows/";
 
-    private static readonly string[] Names = ["a", "b"];
-
-    private static readonly string[] Permissions =
+    internal static readonly string[] Permissions =
         [WorkflowPrefix, "+topics/orders", "+groups/orders/payments", "actorcluster/projections/"];
+
+    private static readonly string[] Names = ["a", "b"];
 
     private readonly PostgresServer _postgres = new();
     private readonly Stack<IAsyncDisposable> _started = [];
@@ -65,13 +65,6 @@ public sealed class ShopDeployment : IAsyncLifetime
 
     /// <summary>The warnings that <c>actorcluster status</c> prints.</summary>
     internal async Task<IReadOnlyList<string>> ReadWarningsAsync() => (await Root.Members.GetStatusAsync()).Single().Warnings;
-
-    /// <summary>The lines of the dashboard's overview, as root sees them.</summary>
-    internal async Task<List<string>> ReadOverviewAsync() =>
-    [
-        .. (await Root.Calls.GetAsync("/ui/api/overview", default)).GetProperty("concerns").EnumerateArray()
-            .Select(each => $"{each.GetProperty("text")}"),
-    ];
 
     /// <summary>Waits until this is the node's only warning.</summary>
     internal Task WhenWarnedAsync(string pattern) =>
