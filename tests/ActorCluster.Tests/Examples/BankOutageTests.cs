@@ -95,6 +95,23 @@ public sealed class BankOutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_single_order_keeps_the_warning_between_its_attempts()
+    {
+        _bank.Respond = Down;
+        await PlaceAsync(1);
+        await _host.Clock.AdvanceAsync(TimeSpan.FromMinutes(5));
+        var calls = _bank.Calls;
+        await AdvanceUntilAsync("the next probe has failed", () => _bank.Calls > calls);
+
+        // The node's own result may be from before the probe.
+        var workflows = Node.Replica.WorkflowService;
+        var health = new WorkflowHealth(workflows, new(workflows, () => new(), () => true), () => 1, () => true, TimeProvider.System);
+        await health.PollAsync(default);
+
+        Assert.StartsWith("1 call of activity 'Charge' waits behind open circuits", Assert.Single(health.Warnings()).Text);
+    }
+
+    [Fact]
     public async Task An_open_circuit_for_which_nothing_waits_raises_no_warning_in_an_idle_hour()
     {
         await OpenAsync();

@@ -24,6 +24,7 @@ public sealed class ServiceStopTests : IAsyncLifetime
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly HeldBank _bank = new();
     private readonly TaskCompletionSource _requestHangs = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _requestMayGoOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WebApplication _app = null!;
 
     private IAggregateStore<Template::Order> Orders => _app.Services.GetRequiredService<IAggregateStore<Template::Order>>();
@@ -110,6 +111,22 @@ public sealed class ServiceStopTests : IAsyncLifetime
         Assert.Contains(await query.Found!, order => order.Id == "late");
     }
 
+    [Fact]
+    public async Task A_request_that_outlasts_the_grace_still_finds_new_rows_in_the_table()
+    {
+        await StartAsync(grace: "00:00:00");
+        await Eventually.HoldsAsync("the worker is connected", async () => await ReadWorkersAsync() is [_]);
+        var request = _http.GetStringAsync("/slow");
+        await _requestHangs.Task;
+
+        var stopping = _app.StopAsync();
+        await Eventually.HoldsAsync("the worker has stopped", async () => await ReadWorkersAsync() is []);
+        _requestMayGoOn.SetResult();
+
+        Assert.Equal("late-1 late-2 late-3", await request);
+        await stopping;
+    }
+
     private async Task StartAsync(string grace, Action<IServiceCollection>? add = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
@@ -130,8 +147,23 @@ public sealed class ServiceStopTests : IAsyncLifetime
             _requestHangs.SetResult();
             return Task.Delay(Timeout.Infinite, aborted);
         });
+        _app.MapGet("/slow", PlaceAndListLateAsync);
         await _app.StartAsync();
         _http.BaseAddress = new(_app.Urls.Single());
+    }
+
+    private async Task<string> PlaceAndListLateAsync(Template::OrderService orders)
+    {
+        _requestHangs.SetResult();
+        await _requestMayGoOn.Task;
+        List<Template::Order> listed = [];
+        foreach (var number in Enumerable.Range(1, 3))
+        {
+            await orders.PlaceAsync($"late-{number}", new("tea", 5));
+            listed = await orders.ListAsync();
+        }
+
+        return string.Join(' ', listed.Select(order => order.Id));
     }
 
     private async Task<IReadOnlyList<WorkerInfo>> ReadWorkersAsync() =>

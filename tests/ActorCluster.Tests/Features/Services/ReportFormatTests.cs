@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Hosting;
 using ActorCluster.Services;
+using ActorCluster.Tests.Client;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 using WireJson = ActorCluster.Client.Values.Json;
 
@@ -25,6 +28,24 @@ public sealed class ReportFormatTests : ServiceHosts
         Assert.Equal("name", Assert.Single(Read(report.ForEarlierNodes()).Parts).Cause);
 
         static EarlierReport Read(InstanceReport sent) => JsonSerializer.Deserialize<EarlierReport>(WireJson.Lenient(sent).Span, Strict)!;
+    }
+
+    [Theory]
+    [InlineData("""{"tables":[],"expired":[]}""", false)]
+    [InlineData("""{"tables":[],"expired":[],"format":11}""", true)]
+    public async Task A_service_sends_the_new_fields_only_after_a_node_has_named_their_format(string response, bool sendsThem)
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, response));
+        using var host = await new HostBuilder().ConfigureServices(services => services
+            .AddActorClusterClient($"Endpoints={node.Address};FollowLeader=false")
+            .AddActorClusterService("orders", ReleaseDefaults.V0_10, service => service.MinInstances = 3)).StartAsync();
+
+        await Eventually.HoldsAsync("the node has three reports", () => Reports().Count >= 3);
+
+        Assert.DoesNotContain("minInstances", Reports()[0]);
+        Assert.Equal(sendsThem, Reports().Exists(report => report.Contains("minInstances")));
+
+        List<string> Reports() => [.. node.Calls.Where(call => call.Contains("/instances/"))];
     }
 
     [Fact]
