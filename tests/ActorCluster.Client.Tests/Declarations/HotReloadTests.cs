@@ -30,7 +30,7 @@ public sealed class HotReloadTests
         Assert.Throws<JsonException>(() => reader.Read(stored));
 
         // As the runtime does it.
-        var handler = typeof(TopicAttribute).Assembly.GetCustomAttribute<MetadataUpdateHandlerAttribute>()!.HandlerType;
+        var handler = typeof(IActorCluster).Assembly.GetCustomAttribute<MetadataUpdateHandlerAttribute>()!.HandlerType;
         handler.GetMethod("UpdateApplication")!.Invoke(null, [new[] { added }]);
 
         Assert.IsType(added, reader.Read(stored)!.Value.Data);

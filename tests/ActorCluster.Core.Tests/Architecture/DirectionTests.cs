@@ -69,7 +69,8 @@ public sealed class DirectionTests
     public void Projects_reference_in_one_direction()
     {
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Core")));
-        Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Client")));
+        Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Abstractions")));
+        Assert.Equal(["ActorCluster.Abstractions"], Repository.ReferencesOf(Project("ActorCluster.Client")));
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Aspire")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));

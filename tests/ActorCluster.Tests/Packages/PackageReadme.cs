@@ -36,6 +36,8 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
 
             // Applications get this package only as a dependency, so its README has no example.
             "ActorCluster.Core" => RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Core.NodeId("n1"));"""),
+            "ActorCluster.Abstractions" =>
+                RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Client.TopicAttribute("orders").Name);"""),
             "ActorCluster.S3" => RunStoreAsync(packed, "s3://bucket?mistyped=1", "Its options are"),
             "ActorCluster.AzureBlobs" => RunStoreAsync(packed, "azure://container?mistyped=1", "without a port or options"),
             _ => RunFragmentsAsync(packed),

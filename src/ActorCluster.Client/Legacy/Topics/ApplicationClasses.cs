@@ -51,7 +51,7 @@ internal sealed partial class ApplicationClasses
 
     [GeneratedRegex(
         @"^(System(\..*)?|netstandard|ActorCluster"
-        + @"(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|AspNetCore|S3|AzureBlobs|Server))?)$",
+        + @"(\.(Abstractions|Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|AspNetCore|S3|AzureBlobs|Server))?)$",
         RegexOptions.IgnoreCase)]
     private static partial Regex Library();
 
@@ -60,7 +60,7 @@ internal sealed partial class ApplicationClasses
     private static string PrefixOf(string assemblyName) => assemblyName.Split('.')[0];
 
     private static bool UsesClient(Assembly assembly) => !Library().IsMatch(NameOf(assembly))
-        && assembly.GetReferencedAssemblies().Any(reference => reference.Name == NameOf(typeof(ApplicationClasses).Assembly));
+        && assembly.GetReferencedAssemblies().Any(reference => reference.Name is "ActorCluster.Client" or "ActorCluster.Abstractions");
 
     private static bool HasApplyFor(Type type, Type eventClass) => EventClasses.IsLoadableAnd(() =>
         type.GetMember("Apply", MemberTypes.Method, TypeFields.Declared | BindingFlags.Static).Cast<MethodInfo>()

@@ -46,7 +46,7 @@ internal sealed class ApplicationCode
     public static string HashOf(IEnumerable<string> parts) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 16);
 
-    private static bool IsPlatform(AssemblyName name) => name.Name is "ActorCluster" or "ActorCluster.Client"
+    private static bool IsPlatform(AssemblyName name) => name.Name is "ActorCluster" or "ActorCluster.Client" or "ActorCluster.Abstractions"
         || s_platformKeys.Contains(Convert.ToHexString(name.GetPublicKeyToken() ?? []));
 
     public static Assembly? TryLoad(AssemblyName name, Assembly user)
