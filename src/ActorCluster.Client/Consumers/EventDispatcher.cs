@@ -12,6 +12,7 @@ internal sealed class EventDispatcher(
     private static readonly ActivitySource Source = new("ActorCluster");
 
     private readonly TimeProvider _pollingTime = SkippingTime.ForPollingIn(time);
+    private readonly HandlerPipeline _pipeline = new(definition, services);
     private volatile WorkProblem? _obstacle;
     private int _canceled;
 
@@ -87,8 +88,7 @@ internal sealed class EventDispatcher(
             CallAsync(received, method.Bind(definition, received, commit), cancellation, abort);
     }
 
-    private async Task CallAsync(
-        ReceivedEvent received, Func<object, CancellationToken, Task> handle, CancellationToken cancellation, CancellationToken abort)
+    private async Task CallAsync(ReceivedEvent received, BoundEvent bound, CancellationToken cancellation, CancellationToken abort)
     {
         var registration = cancellation.Register(() =>
         {
@@ -102,7 +102,7 @@ internal sealed class EventDispatcher(
         });
         try
         {
-            await definition.UseHandlerAsync(services, handler => handle(handler, cancellation)).ConfigureAwait(false);
+            await _pipeline.RunAsync(bound, cancellation).ConfigureAwait(false);
         }
         finally
         {

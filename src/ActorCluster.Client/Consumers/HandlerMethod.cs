@@ -4,6 +4,11 @@ using ActorCluster.Client.Topics.Streams;
 
 namespace ActorCluster.Client.Consumers;
 
+/// <summary>An event whose data is read.</summary>
+/// <param name="Handle">The call to make on a handler.</param>
+/// <param name="Untyped">Makes the event as middleware sees it.</param>
+internal readonly record struct BoundEvent(Func<object, CancellationToken, Task> Handle, Func<TopicEvent<object>> Untyped);
+
 /// <summary>One <see cref="ITopicHandler{T}"/> method, and how it reads the events that it is given.</summary>
 internal abstract record HandlerMethod
 {
@@ -38,9 +43,9 @@ internal abstract record HandlerMethod
         });
     }
 
-    /// <summary>Reads the event's data, and returns the call to make on a handler.</summary>
+    /// <summary>Reads the event's data.</summary>
     /// <exception cref="UnprocessableEventException">The data cannot be read.</exception>
-    public abstract Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit);
+    public abstract BoundEvent Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit);
 
     /// <summary>Only reads the event's data.</summary>
     /// <inheritdoc cref="Bind" path="/exception"/>
@@ -50,16 +55,18 @@ internal abstract record HandlerMethod
     {
         public override Type DataType => typeof(T);
 
-        public override Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit)
+        public override BoundEvent Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit)
         {
-            var typed = TopicEvent<T>.Of(Read(received), received, consumer.Topic) with
+            var typed = With(Read(received));
+            return new((handler, stop) => ((ITopicHandler<T>)handler).HandleAsync(typed, stop), () => With<object>(typed.Data!));
+
+            TopicEvent<TData> With<TData>(TData data) => TopicEvent<TData>.Of(data, received, consumer.Topic) with
             {
                 Space = received.Space,
                 Group = consumer.Group,
                 Delivery = received.Delivery,
                 Effects = new(commit),
             };
-            return (handler, cancellation) => ((ITopicHandler<T>)handler).HandleAsync(typed, cancellation);
         }
 
         public override void Verify(Event stored) => Read(stored);

@@ -87,14 +87,12 @@ public static class ActorClusterConsumerServices
         {
             Spaces = spaces,
             Handler = typeof(THandler),
-            EnsureServices = ScopedInstance.EnsureServicesOf<THandler>,
-            UseHandlerAsync = (provider, call) => ScopedInstance.UseAsync<THandler, bool>(
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                async handler =>
-                {
-                    await call(handler).ConfigureAwait(false);
-                    return true;
-                }),
+            EnsureServices = host =>
+            {
+                ScopedInstance.EnsureServicesOf<THandler>(host);
+                host.GetServices<MiddlewareDefinition>().ToList().ForEach(middleware => middleware.EnsureServices(host));
+            },
+            UseHandlerAsync = ScopedInstance.UseInScopeAsync<THandler>,
         };
         if (spaces is not null)
         {
@@ -112,6 +110,12 @@ public static class ActorClusterConsumerServices
         });
         return services.AddSingleton(definition);
     }
+
+    /// <summary>Adds middleware around all of the host's handlers. The first one that you add is the outermost.</summary>
+    /// <typeparam name="TMiddleware">Needs no registration. Each run of a handler gets a new one.</typeparam>
+    public static IServiceCollection AddHandlerMiddleware<TMiddleware>(this IServiceCollection services)
+        where TMiddleware : class, IHandlerMiddleware => services.AddSingleton(
+            new MiddlewareDefinition(ScopedInstance.EnsureServicesOf<TMiddleware>, ScopedInstance.UseInScopeAsync<TMiddleware>));
 
     private static IHandlerMethods MethodsOf(Type handler, string topic, TopicConsumerOptions options, IServiceCollection services)
     {

@@ -16,20 +16,31 @@ internal static class ScopedInstance
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            if (scope.ServiceProvider.GetService<T>() is { } registered)
-            {
-                return await use(registered).ConfigureAwait(false);
-            }
+            TResult result = default!;
+            await UseInScopeAsync<T>(scope.ServiceProvider, async instance => result = await use(instance).ConfigureAwait(false))
+                .ConfigureAwait(false);
+            return result;
+        }
+    }
 
-            var instance = ActivatorUtilities.CreateInstance<T>(scope.ServiceProvider);
-            try
-            {
-                return await use(instance).ConfigureAwait(false);
-            }
-            finally
-            {
-                await DisposeAsync(instance).ConfigureAwait(false);
-            }
+    /// <summary>The same in a scope that the caller owns.</summary>
+    public static async Task UseInScopeAsync<T>(IServiceProvider scope, Func<T, Task> use)
+        where T : class
+    {
+        if (scope.GetService<T>() is { } registered)
+        {
+            await use(registered).ConfigureAwait(false);
+            return;
+        }
+
+        var instance = ActivatorUtilities.CreateInstance<T>(scope);
+        try
+        {
+            await use(instance).ConfigureAwait(false);
+        }
+        finally
+        {
+            await DisposeAsync(instance).ConfigureAwait(false);
         }
     }
 

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using ActorCluster.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Consumers;
+
+public sealed class MiddlewareTests : ConsumerTestBase
+{
+    private delegate Task Script(TopicEvent<object> received, Func<Task> runNext);
+
+    [Fact]
+    public async Task Middleware_runs_in_its_order_and_in_the_handler_s_scope_before_the_handler_is_constructed()
+    {
+        await using var host = await HandleAsync(new Credited(5), async (received, runNext) =>
+        {
+            Handled.Enqueue($"before {received.Data} in {received.Group}");
+            received.Commit.Put("seen", "");
+            await runNext();
+            Handled.Enqueue("after");
+        });
+
+        Assert.Equal(["before Credited { Amount = 5 } in g", "constructed for ann", "after"], Handled);
+        Assert.Equal((0, true, true), await OutcomeAsync(host));
+    }
+
+    [Theory]
+    [InlineData("skips", 0, true)]
+    [InlineData("refuses", 1, false)]
+    [InlineData("catches", 1, false)]
+    [InlineData("does not await", 1, false)]
+    [InlineData("repeats", 1, false)]
+    public async Task No_middleware_stores_a_part_of_a_handler_s_commit(string way, int deadLetters, bool isStored)
+    {
+        await using var host = await HandleAsync(new Credited(way == "repeats" ? 1 : -1), async (received, runNext) =>
+        {
+            received.Commit.Put("seen", "");
+            await (way switch
+            {
+                "skips" => Task.CompletedTask,
+                "refuses" => throw new UnprocessableEventException("no"),
+                "catches" => Record.ExceptionAsync(runNext),
+                "does not await" => Task.FromResult(runNext()),
+                _ => Task.WhenAll(runNext(), runNext()),
+            });
+        });
+
+        Assert.Equal((deadLetters, isStored, false), await OutcomeAsync(host));
+    }
+
+    private static async Task<(long DeadLetters, bool HasMiddlewarePart, bool HasHandlerPart)> OutcomeAsync(ActorClusterTestHost host) => (
+        (await host.Cluster.Topics.GetGroupAsync("t", "g"))!.DeadLetters,
+        await host.Cluster.Keys.GetAsync("seen") is not null,
+        await host.Cluster.Keys.GetAsync("handled") is not null);
+
+    private async Task<ActorClusterTestHost> HandleAsync(Credited data, Script script)
+    {
+        var host = await StartAsync(services => services.AddSingleton(script).AddScoped<Tenant>()
+            .AddHandlerMiddleware<Scripted>().AddHandlerMiddleware<SetTenant>()
+            .AddConsumer<Handler>("t", "g", consumer => consumer.Group = new() { MaxAttempts = 1 }));
+        await host.Cluster.Topics.PublishAsync("t", "ann", data);
+        await Eventually.HoldsAsync("the event is settled", async () =>
+            await host.Cluster.Topics.GetGroupAsync("t", "g") is { Lag: 0, Position: > 0 });
+        return host;
+    }
+
+    private sealed class Tenant
+    {
+        public string? Name { get; set; }
+    }
+
+    private sealed class Scripted(Script script) : IHandlerMiddleware
+    {
+        public Task InvokeAsync(TopicEvent<object> received, Func<Task> runNext, CancellationToken stop) => script(received, runNext);
+    }
+
+    private sealed class SetTenant(Tenant tenant) : IHandlerMiddleware
+    {
+        public Task InvokeAsync(TopicEvent<object> received, Func<Task> runNext, CancellationToken stop)
+        {
+            tenant.Name = received.Key;
+            return runNext();
+        }
+    }
+
+    private sealed class Handler : ITopicHandler<Credited>
+    {
+        public Handler(Tenant tenant, ConcurrentQueue<object> handled) => handled.Enqueue($"constructed for {tenant.Name}");
+
+        public async Task HandleAsync(TopicEvent<Credited> received, CancellationToken stop)
+        {
+            received.Commit.Put("handled", "");
+            await Task.Yield();
+            ArgumentOutOfRangeException.ThrowIfNegative(received.Data.Amount);
+        }
+    }
+}
