@@ -242,7 +242,7 @@ public static class DbContextServices
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         services.AddSingleton(host =>
-            new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitForAllAsync(stop)));
+            new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitAllAsync(stop)));
         CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each))])

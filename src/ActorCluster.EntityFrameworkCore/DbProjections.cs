@@ -71,6 +71,18 @@ public sealed class DbProjections<TContext>
     public Task WaitAsync<T>(AcceptedRows accepted, CancellationToken cancellationToken = default) =>
         WaitForRowsAsync(NameOf<T>(), accepted, cancellationToken);
 
+    /// <summary>As <c>WaitAsync</c>, for all of the context's tables and projections that serve the caller's space.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <inheritdoc cref="WaitAsync(string, CancellationToken)" path="/exception"/>
+    public Task WaitAllAsync(CancellationToken cancellationToken = default) => WaitForAllAsync(accepted: null, cancellationToken);
+
+    /// <inheritdoc cref="WaitAllAsync(CancellationToken)"/>
+    /// <param name="accepted">The rows that may be wrong or missing.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    [OverloadResolutionPriority(-1)]
+    public Task WaitAllAsync(AcceptedRows accepted, CancellationToken cancellationToken = default) =>
+        WaitForAllAsync(accepted, cancellationToken);
+
     /// <summary>
     /// Waits until the row of one stream includes a write. Other streams' rows may be parked or outdated. The instance that keeps the table
     /// usually needs no call and no query for this.
@@ -132,6 +144,12 @@ public sealed class DbProjections<TContext>
     public Task StartRebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
         MoveBackAsync(name, from, table => table.StartRebuildAsync(from, cancellationToken), cancellationToken);
 
+    private Task WaitForAllAsync(AcceptedRows? accepted, CancellationToken cancellation)
+    {
+        var names = _projections.All.Where(each => new SpaceRule(_cluster, each.Spaces).ServesCaller).Select(each => each.WholeName);
+        return Task.WhenAll(names.Distinct().Select(name => WaitForRowsAsync(name, accepted, cancellation)));
+    }
+
     private async Task WaitForRowsAsync(string name, AcceptedRows? accepted, CancellationToken cancellation)
     {
         foreach (var part in PartsOf(name))
@@ -176,16 +194,6 @@ public sealed class DbProjections<TContext>
     };
 
     /// <summary>Any part of a projection has its spaces, and rebuilds all of it.</summary>
-    /// <summary>Waits for each projection that serves the caller's space.</summary>
-    internal async Task WaitForAllAsync(CancellationToken cancellation)
-    {
-        var served = _projections.All.Where(each => new SpaceRule(_cluster, each.Spaces).ServesCaller);
-        foreach (var name in served.Select(each => each.WholeName).Distinct())
-        {
-            await WaitAsync(name, cancellation).ConfigureAwait(false);
-        }
-    }
-
     private ProjectionDefinition Find(string name) => PartsOf(name)[0];
 
     private List<ProjectionDefinition> PartsOf(string name) => _projections.PartsOf(name) is [_, ..] parts
