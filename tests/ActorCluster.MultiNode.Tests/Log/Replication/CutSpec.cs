@@ -29,7 +29,7 @@ public sealed class CutSpec() : MembersSpec("""
         // Only both ways: Akka.NET's throttler does not always mend a cut of one direction.
         await CutAsync(Direction.Both);
 
-        Assert.False(quarantines.HasMessages, "a member was quarantined");
+        await quarantines.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(1));
         await EnterBarrierAsync("looked");
         await Member.StopAsync();
     });

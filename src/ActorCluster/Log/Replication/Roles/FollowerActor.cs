@@ -3,26 +3,6 @@ using ActorCluster.Replication.Peers;
 
 namespace ActorCluster.Replication.Roles;
 
-/// <summary>Waits until the journal is read, and takes no part meanwhile.</summary>
-internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
-{
-    protected override void Handle(object message)
-    {
-        switch (message)
-        {
-            case RoleMessage.Begin begin:
-                Rules.Begin(begin);
-                break;
-            case PeerEnvelope or Input or RoleMessage.Persisted:
-                // Other members repeat their messages, and replies to an earlier role's appends no longer count.
-                break;
-            default:
-                base.Handle(message);
-                break;
-        }
-    }
-}
-
 /// <summary>Follows a leader, and hands it the commands of this node's clients.</summary>
 internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
@@ -76,6 +56,3 @@ internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleAct
         }
     }
 }
-
-/// <summary>Stands for election.</summary>
-internal sealed class CandidateActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules);

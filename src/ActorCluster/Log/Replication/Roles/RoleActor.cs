@@ -11,8 +11,16 @@ namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// /user/raft/role: plays one role of the member. It gives each input to the rules, and <see cref="RuleRunner"/> performs their output.
-/// If a step changes the role, this actor throws <see cref="RoleEndedException"/>, and its supervisor restarts it as the actor of the
-/// next role. Address and mailbox stay, so no message is lost between two roles.
+/// A change of role is a restart of this actor. For example, when a candidate gets the vote that makes a majority:
+/// <code>
+/// CandidateActor   gives the vote to the rules, whose step returns a Leader
+/// RuleRunner       performs that step's output, and keeps the Leader; it outlives each role's actor
+/// CandidateActor   ends the message, sees that the role is no longer its own, and throws RoleEndedException
+/// MemberActor      is the supervisor, and restarts its child for that exception, which is no failure
+/// PropsOf          creates the actor for the rules' current role: a LeaderActor
+/// LeaderActor      takes the next message from the same mailbox
+/// </code>
+/// Address and mailbox stay, so no message is lost between two roles. The old role's timers and fields end with its actor.
 /// </summary>
 internal abstract class RoleActor : UntypedActor, IWithTimers
 {
