@@ -13,6 +13,11 @@ namespace ActorCluster.Sagas.Running;
 /// <summary>
 /// One saga that has work to do, on the leader: does the tasks of a <see cref="SagaRun"/>. It stops when the saga ends or has long to wait.
 /// Another one can take over at any moment, and repeats at most the calls that were under way, with the same idempotency keys.
+/// <code>
+/// Working  ── begins a commit, a read or a search ─▶  Awaiting  ── has its response ─▶  Working
+/// either   ── the saga ends, or has long to wait ──▶  AtRest, until the parent stops it
+/// </code>
+/// Calls of steps run in both of the first two states, and their results are noted in both.
 /// </summary>
 internal sealed class SagaActor(
     IReplica replica, SagaLeader leader, SagaQueryResult first, IReadOnlyList<OpenStep> doubts, ILoggingAdapter log)
@@ -27,10 +32,8 @@ internal sealed class SagaActor(
     private SagaRun _run = null!;
     private CallRoom _room = null!;
 
-    /// <summary>A commit or a read is under way, or the pause before a read.</summary>
-    private bool _isBusy;
-    private bool _mayHaveMoved;
-    private bool _mayBeOver;
+    /// <summary><see cref="Hint.Moved"/> or <see cref="Hint.Over"/>, if one has come since the last read began.</summary>
+    private Hint? _unread;
     private int _breakerClosings;
     private int? _refusedAt;
     private long _dueUnixMs;
@@ -68,36 +71,78 @@ internal sealed class SagaActor(
         _stopping.Dispose();
     }
 
-    protected override void OnReceive(object message)
+    protected override void OnReceive(object message) => Working(message);
+
+    /// <summary>Does the saga's next tasks after each message.</summary>
+    private void Working(object message)
+    {
+        if (message is SagaProbe)
+        {
+            var isBusy = Work();
+            Sender.Tell(Probe(isBusy));
+        }
+        else if (TryNote(message))
+        {
+            Work();
+        }
+    }
+
+    /// <summary>A commit, a read or a search is in flight, or the pause before a read. No task begins until it ends.</summary>
+    private void Awaiting(object message)
     {
         switch (message)
         {
-            case Hint.Moved:
-                _mayHaveMoved = true;
-                break;
-            case Hint.Over:
-                (_mayHaveMoved, _mayBeOver) = (true, true);
-                break;
-            case Hint.Due:
-                break;
-            case SagaProbe:
-                Work();
-                Sender.Tell(new SagaProbe.One(_isBusy, _dueUnixMs, _run.CallsInFlight, _run.Saga.History.Count));
-                return;
-            case Hint.ReadAgain:
-                Read(Consistency.Linearizable);
+            case Committed committed:
+                Answered(committed);
                 break;
             case ReadAnswer answer:
                 _run.LedAt(_confirmsUnixMs);
                 Take(answer.Term.Value > leader.Term ? null : answer.Result as SagaQueryResult);
-                return;
+                break;
+            case EarlyEvent early:
+                // A search can take long, and no call may begin on what was known before it.
+                _run.Found(early);
+                Read(Consistency.Linearizable);
+                break;
             case Status.Failure failure:
                 ReadLater(failure.Cause.Message);
                 break;
+            case Hint.ReadAgain:
+                Read(Consistency.Linearizable);
+                break;
+            case SagaProbe:
+                Sender.Tell(Probe(isBusy: true));
+                break;
+            default:
+                TryNote(message);
+                break;
+        }
+    }
+
+    /// <summary>The parent stops the actor, so hints on their way are no dead letters. It looks at the saga again for them.</summary>
+    private static void AtRest(object message)
+    {
+    }
+
+    private SagaProbe.One Probe(bool isBusy) => new(isBusy, _dueUnixMs, _run.CallsInFlight, _run.Saga.History.Count);
+
+    /// <summary>Takes the news that can come in any state.</summary>
+    private bool TryNote(object message)
+    {
+        switch (message)
+        {
+            case Hint.Moved:
+                _unread ??= Hint.Moved;
+                return true;
+            case Hint.Over:
+                _unread = Hint.Over;
+                return true;
+            case Hint.Due:
+                return true;
             case CallSucceeded ended:
                 ended.Room?.Dispose();
                 _run.Succeeded(ended.Call, ended.Outcome);
-                break;
+                return true;
             case CallFailed ended:
                 ended.Room?.Dispose();
                 _run.Failed(ended.Call, ended.Cause);
@@ -108,28 +153,18 @@ internal sealed class SagaActor(
                     _run.BreakerClosed(open.Dependency);
                 }
 
-                break;
-            case EarlyEvent early:
-                // A search can take long, and no call may begin on what was known before it.
-                _run.Found(early);
-                Read(Consistency.Linearizable);
-                break;
+                return true;
             case CallRoom.Granted granted:
                 _room.Take(granted);
-                break;
+                return true;
             case BreakerStateChanged closed:
                 _breakerClosings++;
                 _run.BreakerClosed(closed.Dependency);
-                break;
-            case Committed committed:
-                Answered(committed);
-                break;
+                return true;
             default:
                 Unhandled(message);
-                return;
+                return false;
         }
-
-        Work();
     }
 
     private void Take(SagaQueryResult? found)
@@ -160,20 +195,21 @@ internal sealed class SagaActor(
         }
         else
         {
-            _isBusy = false;
+            Become(Working);
             Work();
         }
     }
 
-    private void Work()
+    /// <returns>Whether the actor awaits a response now.</returns>
+    private bool Work()
     {
-        if (_mayBeOver && !_isBusy && !_run.Saga.IsEnded)
+        if (_unread == Hint.Over && !_run.Saga.IsEnded)
         {
-            _mayBeOver = false;
             Read(Consistency.Local);
+            return true;
         }
 
-        while (!_isBusy)
+        while (true)
         {
             switch (_run.Next())
             {
@@ -186,35 +222,36 @@ internal sealed class SagaActor(
                         failure: cause => new CallFailed(call, cause, closings, room));
                     break;
                 case SagaTask.Commit commit:
-                    _isBusy = true;
+                    Become(Awaiting);
                     replica.ContinueAsync(_run.Prepare(commit), obeysKeyQuota: true, _stopping.Token)
                         .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, answer));
-                    break;
+                    return true;
                 case SagaTask.LookBack look:
-                    _isBusy = true;
+                    Become(Awaiting);
                     leader.Early!.FindAsync(_run.Saga, look.Step, _stopping.Token).PipeTo(Self, useConfigureAwait: true);
-                    break;
+                    return true;
                 case SagaTask.Confirm:
                     Read(Consistency.Linearizable);
-                    break;
+                    return true;
                 case SagaTask.Wait wait:
                     _dueUnixMs = wait.UntilUnixMs;
-                    Wait(wait.UntilUnixMs);
-                    return;
+                    return Wait(wait.UntilUnixMs);
             }
         }
     }
 
-    private void Wait(long untilUnixMs)
+    /// <inheritdoc cref="Work"/>
+    private bool Wait(long untilUnixMs)
     {
         _room.Use()?.Dispose();
         if (_run.CanRest && _run.Saga.IsEnded)
         {
             Rest(null);
         }
-        else if (_mayHaveMoved && !_run.IsInOnlyCall)
+        else if (_unread is not null && !_run.IsInOnlyCall)
         {
             Read(Consistency.Local);
+            return true;
         }
         else if (_run.CanRest && !_room.IsAwaited && untilUnixMs - leader.NowUnixMs > RestAfterMs)
         {
@@ -224,6 +261,8 @@ internal sealed class SagaActor(
         {
             Timers.StartSingleTimer(Hint.Due, Hint.Due, TimeUntil(untilUnixMs, leader));
         }
+
+        return false;
     }
 
     private void Answered(Committed committed)
@@ -238,7 +277,8 @@ internal sealed class SagaActor(
 
         if (_run.Answered(commit, after, failure))
         {
-            _isBusy = false;
+            Become(Working);
+            Work();
         }
         else if (failure is null)
         {
@@ -258,7 +298,9 @@ internal sealed class SagaActor(
 
     private void Read(Consistency level)
     {
-        (_isBusy, _mayHaveMoved, _confirmsUnixMs) = (true, false, level == Consistency.Linearizable ? leader.NowUnixMs : 0);
+        Become(Awaiting);
+        _unread = null;
+        _confirmsUnixMs = level == Consistency.Linearizable ? leader.NowUnixMs : 0;
         replica.ReadAsync(new SagaQuery(first.Saga.Id) { WithChildren = true }, level, _stopping.Token)
             .PipeTo(Self, useConfigureAwait: true);
     }
@@ -272,9 +314,7 @@ internal sealed class SagaActor(
     private void Rest(long? untilUnixMs)
     {
         Context.Parent.Tell(new Resting(_run.Saga, untilUnixMs, [.. _run.Doubts]));
-
-        // The parent stops it: hints that are on their way are no dead letters then, and the parent looks at the saga again for them.
-        Become(_ => { });
+        Become(AtRest);
     }
 
     /// <summary>To the parent: there is nothing to do before this time. Without a time: this run is over.</summary>
