@@ -57,6 +57,11 @@ internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = 
 /// <param name="Service">The service that was meant.</param>
 internal sealed record ServiceAccepted(string Service);
 
+/// <summary>What a space remembers of a service's builds.</summary>
+/// <param name="Version">0 if nothing is recorded. A request names the stored version plus one.</param>
+/// <param name="History">Only the service's instances read it. Empty if nothing is recorded.</param>
+internal sealed record StoredContract(long Version, string History);
+
 /// <summary>What a service's worker says of itself when it connects.</summary>
 /// <param name="Claim">Applies to all its workflows, activities and entities.</param>
 /// <param name="Instance">The ID in its instance's reports.</param>

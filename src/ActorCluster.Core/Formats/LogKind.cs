@@ -102,4 +102,5 @@ internal static class LogKind
     public const int StateWaits = 2130; // a worker's response that has looked at the state of a stream
     public const int StartAnew = 2131; // replaces an instance only if that has ended without a problem
     public const int KeepCanceled = 2132; // a service's period that also covers its canceled instances
+    public const int RecordContract = 2150;
 }

@@ -79,7 +79,7 @@ internal sealed record ClaimQuery(ClaimNames Claim) : RuleQuery
 
 internal sealed record ClaimStatus(bool IsStored) : QueryResult;
 
-/// <summary>Frees all names of a service in this space.</summary>
+/// <summary>Frees all names of a service in this space, and forgets its contract.</summary>
 internal sealed record ReleaseNames(string Service) : ServiceOperation
 {
     public override string Subject => "the owners of names";
@@ -93,6 +93,7 @@ internal sealed record ReleaseNames(string Service) : ServiceOperation
             NameOwners.Put(context.Store, owned with { Owners = [.. owned.Owners.Except([Service])] });
         }
 
+        ServiceContracts.Delete(context, Service);
         return new ServicesChanged();
     }
 }

@@ -14,10 +14,15 @@ internal static class ServiceCoding
         Release = 4,
         Keep = 5,
         KeepWithCanceled = 6,
+        Record = 7,
     }
 
-    public static int KindOf(ServiceOperation operation) =>
-        operation is KeepWorkflows { CoversCanceled: true } ? LogKind.KeepCanceled : LogKind.Service;
+    public static int KindOf(ServiceOperation operation) => operation switch
+    {
+        KeepWorkflows { CoversCanceled: true } => LogKind.KeepCanceled,
+        RecordContract => LogKind.RecordContract,
+        _ => LogKind.Service,
+    };
 
     public static ReadOnlyMemory<byte> Encode(ServiceOperation operation)
     {
@@ -47,6 +52,10 @@ internal static class ServiceCoding
                 writer.List(keep.Workflows, ServedName.Write);
                 writer.Number(keep.PeriodMs);
                 break;
+            case RecordContract record:
+                writer.Octet((byte)Verb.Record);
+                record.Next.Write(writer);
+                break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
         }
@@ -66,6 +75,7 @@ internal static class ServiceCoding
             Verb.Release => new ReleaseNames(reader.Text()),
             Verb.Keep => new KeepWorkflows(reader.List(ServedName.Read), reader.Number()),
             Verb.KeepWithCanceled => new KeepWorkflows(reader.List(ServedName.Read), reader.Number()) { CoversCanceled = true },
+            Verb.Record => new RecordContract(RecordedContract.Read(ref reader)),
             var other => throw new FormatException($"a change of a service has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a service has an unknown part");

@@ -38,6 +38,7 @@ internal sealed class ServicesFeature : ServedFeature
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
+        ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(SpaceOf(replica), replica.ServiceLog)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }
