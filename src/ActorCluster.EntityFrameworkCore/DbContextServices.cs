@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Topics.Publishing;
@@ -244,6 +245,7 @@ public static class DbContextServices
         services.AddSingleton(host =>
             new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitForAllAsync(stop)));
         CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
+        ContractBuilder.Add(services, (host, contract) => definitions(host).ToList().ForEach(each => contract.AddTopic(each.Declaration)));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each))])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);

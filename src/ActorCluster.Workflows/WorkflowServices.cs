@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
@@ -82,6 +83,8 @@ public static class WorkflowServices
                 var check = new WorkflowCheck(services, host, worker.Name);
                 return [new(CheckStage.Workflows, "workflows", WorkerSpaces.In(services)?.Pattern, check.RunAsync)];
             });
+            ContractBuilder.Add(
+                services, (host, contract) => new TaskContracts(host, contract, WorkerSpaces.In(services)?.Pattern).DescribeAsync());
         }
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)

@@ -23,6 +23,7 @@ internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition defi
     public async Task<string?> ClaimAsync(CancellationToken cancellation)
     {
         await claims.WhenStarted.WaitAsync(cancellation).ConfigureAwait(false);
+        await calls.Gate.PassAsync(cancellation).ConfigureAwait(false);
         var refusal = await SendAsync(claims.Next(isFirst: !_hasClaimed), cancellation).ConfigureAwait(false);
         _hasClaimed |= refusal is null;
         return refusal;

@@ -43,6 +43,12 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
     /// <summary>Why the consumer receives no events; null if it does.</summary>
     public string? Problem => _problem?.Text;
 
+    /// <inheritdoc cref="Problem"/>
+    public WorkProblem? Failure => _problem;
+
+    /// <summary>Whether the cluster has ever accepted it.</summary>
+    public bool HasJoined => _hasJoined;
+
     /// <summary>Null unless the host is a named service, and its cluster is no mock.</summary>
     public GroupOwnership? Ownership { get; private init; } =
         cluster.Client is { } client && services.GetService<ServiceClaims>() is { } claims

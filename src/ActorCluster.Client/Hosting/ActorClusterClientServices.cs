@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
@@ -86,6 +87,11 @@ public static class ActorClusterClientServices
         {
             var client = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
             Configure(client.Calls.State, provider);
+            if (NewDefaults.Of(provider).ComparesContracts)
+            {
+                client.Calls.Gate.CloseUntil(cancellation => provider.GetRequiredService<ServiceContract>().RequireAsync(cancellation));
+            }
+
             provider.GetRequiredService<HostCluster.Made>().Client = client;
             return client;
         });

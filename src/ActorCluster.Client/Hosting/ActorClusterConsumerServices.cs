@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Legacy.Consumers;
@@ -110,6 +111,7 @@ public static class ActorClusterConsumerServices
             var subject = $"{group} of {topic}";
             return [new(CheckStage.Handlers, subject, spaces, run => EventCheck.RunAsync(run, subject, definition))];
         });
+        ContractBuilder.Add(services, (_, contract) => contract.Names.Add(new(ServedName.Group, group, topic) { Spaces = spaces }));
         return services.AddSingleton(definition);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
@@ -12,8 +13,11 @@ namespace ActorCluster.Client.Hosting;
 internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLifecycleService
 {
     public static void Add(
-        IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes, Action<AggregateWarnings>? announce = null) =>
+        IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes, Action<AggregateWarnings>? announce = null)
+    {
         services.AddSingleton(new Registration(topic, [.. mistakes], announce)).AddHostedService<DeclarationChecks>();
+        ContractBuilder.Add(services, (_, contract) => contract.AddTopic(topic));
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -27,6 +28,8 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
     }
 
     public List<TopicConsumer> All { get; }
+
+    public IEnumerable<WorkPart> Unaccepted => All.Where(each => !each.HasJoined).Select(each => PartOf(each, each.Failure));
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
@@ -66,7 +69,9 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
     {
         // The health check may be a part of a tenant's request.
         using var unscoped = SpaceScope.Replace(null);
-        var problem = await consumer.CheckAsync(cancellation).ConfigureAwait(false);
-        return new(PartKind.Handler, $"{consumer.Definition.Group} of {consumer.Definition.Topic}", problem);
+        return PartOf(consumer, await consumer.CheckAsync(cancellation).ConfigureAwait(false));
     }
+
+    private static WorkPart PartOf(TopicConsumer consumer, WorkProblem? problem) =>
+        new(PartKind.Handler, $"{consumer.Definition.Group} of {consumer.Definition.Topic}", problem);
 }

@@ -127,6 +127,11 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     private async Task<T> RepeatAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
     {
         using var observed = Waits ? null : cluster.Skipping?.BeginRequest();
+        if (repetition != Repetition.Read && cluster.Gate.IsClosed)
+        {
+            await cluster.Gate.PassAsync(cancellation).ConfigureAwait(false);
+        }
+
         while (true)
         {
             _turn = cluster.Choice.Turn;

@@ -108,6 +108,8 @@ internal sealed record ClusterCalls : IDisposable
 
     public ClientState State { get; } = new();
 
+    public WriteGate Gate { get; } = new();
+
     /// <summary>How many endpoints there are.</summary>
     public int Count => Nodes.Length;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,9 @@ internal sealed record ProjectionDefinition(
 
     /// <summary>The name that the application has given. With several topics, <see cref="Name"/> adds the topic to it.</summary>
     public string WholeName { get; init; } = Name;
+
+    /// <summary>The declared events of an aggregate's table, for the service's contract.</summary>
+    public DeclaredTopic? Declaration { get; init; }
 }
 
 /// <summary>Where a projection of one space reads and writes.</summary>

@@ -31,7 +31,9 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) => ValidateAsync();
+
+    public Task ValidateAsync()
     {
         foreach (var worker in _workers)
         {
@@ -46,7 +48,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
         List<IAwaitedWorker> tables = NewDefaults.Of(services).StopsAfterRequests ? [] : [.. _workers.OfType<IAwaitedWorker>()];
         var others = _workers.Where(worker => worker is not IAwaitedWorker table || !tables.Contains(table))
-            .Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None));
+            .Select(worker => Task.Run(() => RunAsync(worker), CancellationToken.None));
         _early = new(tables);
         _running = Task.WhenAll(others.Append(_early.RunAsync(_stop.Token)));
         return Task.CompletedTask;
@@ -80,5 +82,16 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
     {
         _stop.Cancel();
         _early?.Dispose();
+    }
+
+    /// <summary>A build that misreads events must not write their rows.</summary>
+    private async Task RunAsync(Worker worker)
+    {
+        if (HostCluster.In(services)?.Client?.Calls.Gate is { IsClosed: true } gate)
+        {
+            await gate.WhenOpened.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await worker.RunAsync(_stop.Token).ConfigureAwait(false);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         }
 
         if (end?.OrchestrationStatus == P.OrchestrationStatus.Completed && turn.Values is not null
-            && FindUnawaitedSignal(turn) is { } signal)
+            && turn.UnawaitedSignals.FirstOrDefault() is { } signal)
         {
             log.SignalLost(turn, signal);
         }
@@ -67,12 +67,6 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
         log.DecisionFailed(response.InstanceId, step, bug);
         ReplaceWithStall(response, cause);
     }
-
-    /// <summary>An entity's response is an event too, with a GUID as its name.</summary>
-    private static string? FindUnawaitedSignal(RunningTurn turn) => turn.Request.PastEvents.Concat(turn.Request.NewEvents)
-        .Select(each => each.EventRaised?.Name)
-        .FirstOrDefault(name => name is not null && !turn.AwaitedSignals.Contains(name)
-            && !name.StartsWith("actorcluster.", StringComparison.Ordinal) && !Guid.TryParse(name, out _));
 
     /// <summary>The cluster drops this turn, and offers it to each worker that connects.</summary>
     private static void ReplaceWithStall(P.OrchestratorResponse response, string cause)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -37,6 +38,9 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
         services.TryAddSingleton(typeof(ILogger<>), typeof(Logger<>));
         _provider = services.BuildServiceProvider();
     }
+
+    /// <summary>The turn that was answered last; null if our runner has not run its code.</summary>
+    public RunningTurn? LastTurn { get; private set; }
 
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -104,6 +108,8 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
     {
         if (request is P.OrchestratorResponse or P.AbandonOrchestrationTaskRequest)
         {
+            var held = _provider.GetRequiredService<HeldWork>().Find(HeldWork.TokenOf(request) ?? "");
+            LastTurn = held is RunningTurn { Values: not null } turn ? turn : null;
             _responses.Writer.TryWrite(request as P.OrchestratorResponse);
         }
 

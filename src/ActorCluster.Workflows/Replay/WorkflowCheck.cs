@@ -39,7 +39,7 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         var replay = new ReplayWorker(AddTasks, new() { ConfigureWorker = Configure }, run.Cluster.Calls.Values);
         await using var stopping = replay.ConfigureAwait(false);
         await replay.StartAsync(run.Cancellation).ConfigureAwait(false);
-        SortedDictionary<string, (long Count, Tally Blocked)> byName = new(StringComparer.OrdinalIgnoreCase);
+        SortedDictionary<string, (long Count, Tally Blocked, SignalCheck Signals)> byName = new(StringComparer.OrdinalIgnoreCase);
         var instances = UnfinishedStates.ToAsyncEnumerable()
             .SelectMany(state => run.Cluster.Calls.ListAsync($"/v1/workflows?status={state}", "workflows", run.Cancellation));
         await foreach (var instance in instances.ConfigureAwait(false))
@@ -47,14 +47,16 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
             var id = instance.Text("id")!;
             var name = instance.Text("name")!;
             var isServed = _served.Orchestrations.Any(each => each.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-            var (count, blocked) = byName.GetValueOrDefault(name, (0, new()));
+            var (count, blocked, signals) = byName.TryGetValue(name, out var known) ? known : (0, new(), new(run.Build));
             if (count == run.Sample || !(isServed || owned.Contains($"workflow '{name}'")))
             {
                 continue;
             }
 
-            byName[name] = (count + 1, blocked);
-            var reason = isServed ? await FindMismatchAsync(run, replay, id, owned).ConfigureAwait(false) : "this build lacks the workflow";
+            byName[name] = (count + 1, blocked, signals);
+            var reason = isServed
+                ? await FindMismatchAsync(run, replay, id, owned, signals).ConfigureAwait(false)
+                : "this build lacks the workflow";
             if (reason is not null)
             {
                 blocked.Add($"{id}: {reason}");
@@ -63,10 +65,11 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
             run.ShowProgress(name, count + 1, "instances");
         }
 
-        foreach (var (name, (count, blocked)) in byName)
+        foreach (var (name, (count, blocked, signals)) in byName)
         {
             run.Add(name, CheckOutcome.Break, blocked, $"of {run.Amount(count, "running instances")} would block");
-            if (blocked.Count == 0)
+            var missesSignals = signals.Report(run, name);
+            if (blocked.Count == 0 && !missesSignals)
             {
                 run.Add(name, CheckOutcome.Ok, $"{run.Amount(count, "running instances")} can continue", count);
             }
@@ -106,7 +109,7 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         }
     }
 
-    private async Task<string?> FindMismatchAsync(CheckRun run, ReplayWorker replay, string id, HashSet<string> owned)
+    private async Task<string?> FindMismatchAsync(CheckRun run, ReplayWorker replay, string id, HashSet<string> owned, SignalCheck signals)
     {
         ExportedHistory history;
         try
@@ -127,6 +130,11 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         if (await replay.FindMismatchAsync(turns, run.Cancellation).ConfigureAwait(false) is { } mismatch)
         {
             return mismatch;
+        }
+
+        if (replay.LastTurn is { } turn)
+        {
+            signals.Add(turn);
         }
 
         var ended = history.Events.Select(each => each.TaskCompleted?.TaskScheduledId ?? each.TaskFailed?.TaskScheduledId).ToHashSet();

@@ -30,6 +30,8 @@ internal sealed class Failover(ClusterCalls cluster)
         var attempts = new Attempts(calls, method.Repetition) { Call = method.Path, Waits = method.Waits };
         try
         {
+            // Asking for work only reads, but its activities would run.
+            await (method.IsOfWorker ? cluster.Gate.PassAsync(cancellation) : Task.CompletedTask).ConfigureAwait(false);
             return await attempts.RunAsync(WatchedAttemptAsync, cancellation).ConfigureAwait(false);
         }
         catch (ActorClusterException failure)

@@ -21,7 +21,12 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public ClaimOrder ClaimOrder => ClaimOrder.TakesNames;
 
-    public Task StartingAsync(CancellationToken cancellationToken) =>
+    public IEnumerable<WorkPart> Unaccepted =>
+        _isUsed && !connection.WasAccepted ? [new(PartKind.Worker, PartName, connection.Problem)] : [];
+
+    public Task StartingAsync(CancellationToken cancellationToken) => ValidateAsync();
+
+    public Task ValidateAsync() =>
         NewDefaults.Of(services).RequiresServicesOfActivities ? ActivityServices.RequireAsync(services) : Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken)

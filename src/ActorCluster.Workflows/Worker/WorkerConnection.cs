@@ -37,6 +37,8 @@ internal sealed partial class WorkerConnection(IServiceProvider services, ILogge
     /// <summary>The SDK connects while the host still starts. A worker that takes names over waits for the other services.</summary>
     public Task WhenAllowed => _claims is { HasTakeovers: true } ? Task.WhenAny(_asked.Task, _claims.WhenStarted) : Task.CompletedTask;
 
+    public bool WasAccepted => _wasAccepted;
+
     /// <summary>Why the worker gets no work; null if it does.</summary>
     public WorkProblem? Problem
     {

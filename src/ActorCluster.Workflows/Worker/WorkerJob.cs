@@ -21,6 +21,8 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
 
     public long Activity => _work.Received;
 
+    public (bool IsAccepted, WorkProblem? Problem) Acceptance => (_connection.WasAccepted, _connection.Problem);
+
     /// <summary>Items that other workers hold count too, so that an application's instances share a busy space.</summary>
     public async Task<bool> HasWorkAsync(CancellationToken cancellation)
     {

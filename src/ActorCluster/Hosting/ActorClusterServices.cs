@@ -37,11 +37,12 @@ public static class ActorClusterServices
 
         var options = new ActorClusterOptions();
         configure?.Invoke(options);
-        services.AddSingleton(options).AddSingleton(_ => new EmbeddedCluster(options.Json));
+        services.AddSingleton(options).AddSingleton(provider =>
+            new EmbeddedCluster(options.Json, cancellation => provider.GetRequiredService<HostedNode>().StartAsync(cancellation)));
         services.AddSingleton(provider => provider.GetRequiredService<CheckedCluster>().Client is null
             ? new HostedNode(options, provider)
             : throw new NotSupportedException("a check starts no node, so its code can use only IActorCluster and the parts of that"));
-        services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().Node.CreateClient());
+        services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().CreateClient());
         Add(node => node);
         Add<IKeyValueStore>(node => node.Keys);
         Add<ITopics>(node => node.Topics);

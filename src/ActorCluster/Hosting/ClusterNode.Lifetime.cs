@@ -66,6 +66,7 @@ public sealed partial class ClusterNode
     /// <param name="setups">Additional setups for the node's actor system.</param>
     /// <param name="values">The serializer with the application's JSON options.</param>
     /// <param name="platform">The disk, the network and the clock; by default those of this process.</param>
+    /// <param name="approve">See <see cref="AutomaticRestore.Approve"/>.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
@@ -74,7 +75,8 @@ public sealed partial class ClusterNode
         IEnumerable<ProjectionClass> projections,
         IReadOnlyList<Setup> setups,
         ValueSerializer? values = null,
-        NodePlatform? platform = null)
+        NodePlatform? platform = null,
+        Action<IReadOnlyDictionary<string, string>>? approve = null)
     {
         platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
@@ -88,8 +90,9 @@ public sealed partial class ClusterNode
         try
         {
             settings = DiskReserve.Fit(settings);
-            new AutomaticRestore(settings, features.Operations, line => HostLoggerSetup.WriteEarly(setups, line)).Run();
-            var move = new JournalMove(settings, line => HostLoggerSetup.WriteEarly(setups, line));
+            Action<string> log = line => HostLoggerSetup.WriteEarly(setups, line);
+            new AutomaticRestore(settings, features.Operations, log) { Approve = approve }.Run();
+            var move = new JournalMove(settings, log);
             settings = settings with { Journal = move.Run() };
             setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];
             DataDirectory.MakeJournal(settings);

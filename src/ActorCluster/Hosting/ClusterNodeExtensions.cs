@@ -19,11 +19,13 @@ public static class ClusterNodeExtensions
     internal static ClusterCalls CreateCalls(this ClusterNode node, TimeSpan? retryFor = null)
     {
         var transport = node.CreateTransport();
-        return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
+        return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), node.CredentialsForMembers)
         {
             Values = node.Values,
             Skipping = TimeSetup.Of(node.System)?.Skipping,
             Faults = TimeSetup.Of(node.System)?.Faults,
         };
     }
+
+    internal static Credentials CredentialsForMembers(this ClusterNode node) => new(node.Settings.Tls.Clients?.Handshakes());
 }

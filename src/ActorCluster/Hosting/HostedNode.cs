@@ -1,6 +1,11 @@
 using System.Net.Sockets;
+using ActorCluster.Archive.Succession;
+using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Client.Wire;
 using ActorCluster.Core;
+using ActorCluster.Hosting.InProcess;
 using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Sagas;
 using ActorCluster.Sagas.Calls;
@@ -17,6 +22,7 @@ namespace ActorCluster.Hosting;
 
 /// <summary>
 /// The node of an application: it starts when somebody first asks for it, at the latest with the host, and ends with the host's services.
+/// A node with an empty ephemeral disk ends its predecessor, so it starts as late as it can, and only after the host's validation.
 /// </summary>
 internal sealed class HostedNode : IAsyncDisposable
 {
@@ -29,6 +35,15 @@ internal sealed class HostedNode : IAsyncDisposable
 
     /// <summary>The usual cause of an address that is in use.</summary>
     public const string SecondNode = "If another instance has the address, connect to its node with AddActorClusterClient";
+
+    /// <summary>A cluster of one serves within moments, unless it has a long log to apply.</summary>
+    private static readonly TimeSpan ServesWithin = TimeSpan.FromSeconds(30);
+
+    private readonly AsyncLocal<bool> _isValidating = new();
+    private readonly IServiceProvider _services;
+    private readonly ValueSerializer _values;
+    private readonly Lazy<ClusterNode> _node;
+    private volatile bool _mustValidateOptions;
 
     /// <exception cref="SettingsException">The settings are wrong: all errors at once.</exception>
     public HostedNode(ActorClusterOptions options, IServiceProvider services)
@@ -48,9 +63,70 @@ internal sealed class HostedNode : IAsyncDisposable
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         var platform = services.GetService<NodePlatform>();
+        _services = services;
+        _values = ValueSerializer.For(options.Json);
+        var takesOver = settings.HasPath($"actorcluster.archive.{ArchiveSettings.RestoreKey}")
+            && AutomaticRestore.IsDue(NodeSettings.Read(settings, node));
+        _mustValidateOptions = takesOver;
+        _node = new(() =>
+        {
+            var approve = takesOver ? ValidateWork() : null;
+            return Start(node, () => ClusterNode.Start(settings, node, null, sagas, projections, setups, _values, platform, approve));
+        });
+        _ = takesOver ? null : Node;
+    }
+
+    /// <summary>Starts the node if it has not started. A failed start throws the same exception again.</summary>
+    public ClusterNode Node
+    {
+        get
+        {
+            if (_isValidating.Value && !_node.IsValueCreated)
+            {
+                throw new NodeNeededException();
+            }
+
+            // Options remember a failure, so a validator that needs the node gets it.
+            if (_mustValidateOptions)
+            {
+                _mustValidateOptions = false;
+                ValidateOptions();
+            }
+
+            return _node.Value;
+        }
+    }
+
+    /// <summary>Null until the node has started.</summary>
+    public ClusterNode? Started => _node.IsValueCreated ? _node.Value : null;
+
+    public ActorClusterClient CreateClient()
+    {
+        if (Started is { } node)
+        {
+            return node.CreateClient();
+        }
+
+        var calls = new ClusterCalls(new DeferredTransport(() => Node), ClusterCalls.RetryTime(null), () => Node.CredentialsForMembers());
+        return new(calls with { Values = _values, FollowsScope = true });
+    }
+
+    /// <summary>Starts the node, and gives a cluster of one the time to serve. If it fails instead, its host is stopped.</summary>
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        if (Node.Settings.Members.Count == 1)
+        {
+            await Node.WhenServing.WaitAsync(ServesWithin, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public ValueTask DisposeAsync() => new(Started?.StopAsync() ?? Task.CompletedTask);
+
+    private static ClusterNode Start(NodeId node, Func<ClusterNode> start)
+    {
         try
         {
-            Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, ValueSerializer.For(options.Json), platform);
+            return start();
         }
         catch (SettingsException refusal) when (refusal.Errors is [{ Rule: DataDirectory.InUse } error])
         {
@@ -65,7 +141,39 @@ internal sealed class HostedNode : IAsyncDisposable
         }
     }
 
-    public ClusterNode Node { get; }
+    private void ValidateOptions()
+    {
+        try
+        {
+            HostValidation.ValidateOptions(_services);
+        }
+        catch
+        {
+            _mustValidateOptions = true;
+            throw;
+        }
+    }
 
-    public ValueTask DisposeAsync() => new(Node.StopAsync());
+    private Action<IReadOnlyDictionary<string, string>>? ValidateWork()
+    {
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        _isValidating.Value = true;
+        try
+        {
+            return HostValidation.ValidateWorkAsync(_services).GetAwaiter().GetResult();
+        }
+        catch (NodeNeededException needed)
+        {
+            _services.GetService<ILogger<HostedNode>>()?.LogWarning(needed, "The node takes over before its host is fully validated");
+            return null;
+        }
+        finally
+        {
+            _isValidating.Value = false;
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    private sealed class NodeNeededException() : Exception("a service needs the node while the host is validated for its takeover");
 }

@@ -10,7 +10,7 @@ namespace ActorCluster.Hosting;
 /// still served; then the host's own services end, which may use the node until they have; then its actors.
 /// </summary>
 internal sealed partial class NodeService(
-    ClusterNode node, ActorClusterOptions options, IHostApplicationLifetime host, ILogger<NodeService> log)
+    HostedNode hosted, ActorClusterOptions options, IHostApplicationLifetime host, ILogger<NodeService> log)
     : IHostedLifecycleService, IAsyncDisposable
 {
     private static readonly TimeSpan StepsEndWithin = TimeSpan.FromSeconds(5);
@@ -20,24 +20,30 @@ internal sealed partial class NodeService(
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        var node = hosted.Node;
         if (options.ServesClients)
         {
             LogFolder(node.Name.Name, Path.GetFullPath(node.Settings.DataDirectory));
-            _clients = await ListenAsync();
+            _clients = await ListenAsync(node);
             LogServing(node.Name.Name, node.Settings.Self.Client.ToString(), node.Settings.Self.Http.ToString());
             LogDashboard($"{node.Settings.Tls.ClientScheme}://{node.Settings.Self.Http}");
         }
 
-        StopHostWithNodeAsync().Observe("stopping the host with its node");
+        StopHostWithNodeAsync(node).Observe("stopping the host with its node");
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => node.StepAsideAsync();
+    public Task StoppingAsync(CancellationToken cancellationToken) => hosted.Started?.StepAsideAsync() ?? Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) => _clients?.StopAsync() ?? Task.CompletedTask;
 
     /// <summary>Canceled steps still use the host's services, which are disposed of next.</summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
+        if (hosted.Started is not { } node)
+        {
+            return;
+        }
+
         await node.StopAsync();
         if (node.HasUnarchivedWrites)
         {
@@ -51,7 +57,8 @@ internal sealed partial class NodeService(
         }
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>A node that replaces another starts here, when the host has made all its hosted services.</summary>
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.FromResult(hosted.Node);
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -59,7 +66,7 @@ internal sealed partial class NodeService(
     public ValueTask DisposeAsync() => _clients is { } clients ? new(Task.Run(() => clients.DisposeAsync().AsTask())) : default;
 
     /// <summary>An application that sets no addresses has the usual ones, and may not know of them.</summary>
-    private async Task<ClientListener> ListenAsync()
+    private static async Task<ClientListener> ListenAsync(ClusterNode node)
     {
         try
         {
@@ -76,7 +83,7 @@ internal sealed partial class NodeService(
     }
 
     /// <summary>Nothing that uses the node can go on after it has failed. The exit code tells whoever watches the process.</summary>
-    private async Task StopHostWithNodeAsync()
+    private async Task StopHostWithNodeAsync(ClusterNode node)
     {
         await node.WhenTerminated;
         if (node.Failed is { } failure)
@@ -85,7 +92,7 @@ internal sealed partial class NodeService(
             try
             {
                 LogFailed(node.Name.Name, failure.What);
-                await PrepareRejoinAsync();
+                await PrepareRejoinAsync(node);
             }
             finally
             {
@@ -101,7 +108,7 @@ internal sealed partial class NodeService(
     /// <summary>
     /// The application holds this node, so only the next process can run the new member. That asks the others at their client addresses.
     /// </summary>
-    private async Task PrepareRejoinAsync()
+    private async Task PrepareRejoinAsync(ClusterNode node)
     {
         var rejoin = node.RejoinUntil(Task.Delay(Timeout.Infinite, host.ApplicationStopping));
         if (options.ServesClients && rejoin.IsNeeded)

@@ -4,6 +4,7 @@ using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Client.Hosting.Checks;
 
@@ -76,9 +77,15 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
 
         var ofCluster = parts.FindAll(part => part.Stage == CheckStage.Format);
         parts.RemoveAll(ofCluster.Contains);
-        if (parts.Count == 0)
+        var build = await CheckedBuild.OfAsync(services, cluster).ConfigureAwait(false);
+        if (parts.Count == 0 && !(build.ComparesContracts && build.Contract.Roots.Count > 0))
         {
             throw new InvalidOperationException("the host registers no aggregate, table, projection, handler or workflow");
+        }
+
+        if (build.ComparesContracts)
+        {
+            await RunOnceAsync("contract", build.CompareAsync).ConfigureAwait(false);
         }
 
         var own = cluster.Calls.OwnSpace ?? SpaceScope.Default;
@@ -101,11 +108,17 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
 
             // A service that serves only named spaces may have no permission in its own.
             var isUnused = space is null && served.Count < parts.Count && served.TrueForAll(IsAggregate);
-            var run = new CheckRun(cluster, space, sample, progress, cancellation);
+            var run = new CheckRun(cluster, space, sample, progress, cancellation) { Build = build };
             foreach (var part in isUnused ? [] : served)
             {
                 using var scope = SpaceScope.Replace(space ?? (part.Spaces is null ? null : own));
                 await TryAsync(part.Subject, space, () => part.RunAsync(run), cancellation).ConfigureAwait(false);
+            }
+
+            if (!isUnused && build.Service is { } service)
+            {
+                using var scope = SpaceScope.Replace(space ?? (served.Exists(part => part.Spaces is not null) ? own : null));
+                await TryAsync(NameCheck.Subject, space, new NameCheck(run, service).RunAsync, cancellation).ConfigureAwait(false);
             }
 
             _results.AddRange(run.Results);
@@ -113,8 +126,13 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
 
         foreach (var part in ofCluster)
         {
-            var run = new CheckRun(cluster, space: null, sample, progress, cancellation);
-            await TryAsync(part.Subject, space: null, () => part.RunAsync(run), cancellation).ConfigureAwait(false);
+            await RunOnceAsync(part.Subject, part.RunAsync).ConfigureAwait(false);
+        }
+
+        async Task RunOnceAsync(string subject, Func<CheckRun, Task> check)
+        {
+            var run = new CheckRun(cluster, space: null, sample, progress, cancellation) { Build = build };
+            await TryAsync(subject, space: null, () => check(run), cancellation).ConfigureAwait(false);
             _results.AddRange(run.Results);
         }
 
@@ -126,10 +144,11 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
     {
         try
         {
+            HostValidation.ValidateOptions(services);
             await new DeclarationChecks(services).StartingAsync(cancellation).ConfigureAwait(false);
             return CheckedPart.AllOf(services);
         }
-        catch (InvalidOperationException mistake)
+        catch (Exception mistake) when (mistake is InvalidOperationException or OptionsValidationException or AggregateException)
         {
             _results.Add(new("startup", Space: null, CheckOutcome.Break, $"the service would not start: {mistake.Message}", 0, []));
             return null;

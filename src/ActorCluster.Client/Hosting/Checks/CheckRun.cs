@@ -67,6 +67,8 @@ internal sealed class CheckRun(ActorClusterClient cluster, string? space, int? s
 
     public CancellationToken Cancellation => cancellation;
 
+    public required CheckedBuild Build { get; init; }
+
     public List<CheckResult> Results { get; } = [];
 
     /// <summary>The aggregates whose streams were loaded.</summary>

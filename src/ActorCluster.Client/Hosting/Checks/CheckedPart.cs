@@ -41,4 +41,5 @@ internal sealed class CheckedCluster
 
 /// <summary>Marks a host that embeds a node.</summary>
 /// <param name="Json">The options with which that node's client converts values.</param>
-internal sealed record EmbeddedCluster(JsonSerializerOptions? Json);
+/// <param name="StartAsync">Starts the node. If that needs no other member, it also waits until the node serves.</param>
+internal sealed record EmbeddedCluster(JsonSerializerOptions? Json, Func<CancellationToken, Task> StartAsync);

@@ -24,14 +24,23 @@ internal static class EventCheck
         // Only a node can tell whether a filter lets an event through.
         var isFiltered = (consumer.Options.Group?.Filter ?? group?.Options.Filter) is { Types.Count: > 0 } or { KeyPrefix.Length: > 0 }
             or { Where.Count: > 0 };
+        var taken = 0L;
         await RunAsync(run, subject, consumer.Topic, position, Read, isFiltered).ConfigureAwait(false);
+        if (group is null)
+        {
+            // A sample has not seen all events.
+            var count = run.Sample is null || consumer.Options.From == TopicStart.Now ? taken : summary?.Events ?? 0;
+            var atMost = count > 0 && (isFiltered || run.Sample is not null) ? "up to " : "";
+            run.Add(subject, CheckOutcome.Note, $"the group is new, and would get {atMost}{CheckRun.Number(count)} old events", count);
+        }
 
         void Read(Event each)
         {
             // No handler gets imported history.
-            if (!each.Headers.ContainsKey(OriginalTime.Header))
+            if (!each.Headers.ContainsKey(OriginalTime.Header) && consumer.Methods.Choose(each, warn: _ => { }) is { } method)
             {
-                consumer.Methods.Choose(each, warn: _ => { })?.Verify(each);
+                taken += each.Offset > position ? 1 : 0;
+                method.Verify(each);
             }
         }
     }

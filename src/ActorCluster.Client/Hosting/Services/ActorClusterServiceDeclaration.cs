@@ -1,4 +1,5 @@
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,7 +11,8 @@ public static class ActorClusterServiceDeclaration
 {
     /// <summary>
     /// The name of the health check that is unhealthy while the instance starts or stops, and degraded while one of its handlers, its
-    /// worker, a table or its outbox has a problem. It has the tag <c>ready</c>.
+    /// worker, a table or its outbox has a problem. With the defaults of 0.11, it is also unhealthy until the cluster has accepted the
+    /// instance's contract, consumers and worker. It has the tag <c>ready</c>.
     /// </summary>
     public const string HealthCheck = "actorcluster-service";
 
@@ -49,6 +51,11 @@ public static class ActorClusterServiceDeclaration
         if (rules.NeededFormat > 0)
         {
             ServiceFormat.AddTo(services);
+        }
+
+        if (rules.ComparesContracts)
+        {
+            ServiceContract.AddTo(services);
         }
 
         services.AddSingleton<InstanceReporter>().AddSingleton<ServiceInstance>();

@@ -47,6 +47,21 @@ public sealed class ActorClusterServiceOptions
 
     internal List<NameAgreement> Agreements { get; } = [];
 
+    internal HashSet<string> Changes { get; } = [];
+
+    /// <summary>
+    /// Declares that a change of the service's contract is intended, such as a renamed enum member. With the defaults of 0.11, the start or
+    /// the check refuses such a change, and prints this call. It converts no data. Remove the call once the build has run everywhere.
+    /// </summary>
+    /// <param name="change">The text from the refusal.</param>
+    /// <exception cref="ArgumentException">The text is empty.</exception>
+    public ActorClusterServiceOptions AcceptChange(string change)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(change);
+        Changes.Add(change);
+        return this;
+    }
+
     /// <summary>Lets this service serve names that another one owns. Each event or call then goes to either of the two.</summary>
     /// <param name="with">The other service.</param>
     /// <param name="names">Groups, workflows, activities and entities. Without any, it shares all names that both have.</param>

@@ -16,6 +16,13 @@ internal interface IHostedWork
     /// <summary>How its parts do. Health checks and the instance's report both come from this. It makes no call to a database.</summary>
     Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation);
 
+    /// <summary>The parts that the cluster has never accepted, from memory. A part has no problem while it merely waits.</summary>
+    IEnumerable<WorkPart> Unaccepted => [];
+
+    /// <summary>Finds the mistakes that would fail its start, without the cluster.</summary>
+    /// <exception cref="InvalidOperationException">There is one.</exception>
+    Task ValidateAsync() => Task.CompletedTask;
+
     ClaimOrder ClaimOrder => ClaimOrder.Trial;
 
     /// <summary>Waits for the cluster's decision on its names.</summary>
@@ -32,6 +39,7 @@ internal enum ClaimOrder
     Trial,
     TakesNames,
     Irreversible,
+    RecordsBuild,
 }
 
 /// <summary>A part of an instance. Several results with the same kind and name describe one part.</summary>

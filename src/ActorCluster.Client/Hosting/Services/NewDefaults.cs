@@ -76,6 +76,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     public GuardLevel Guards =>
         Release >= ReleaseDefaults.V0_11 ? GuardLevel.Everywhere : RefusesUncheckedAppends ? GuardLevel.Registered : GuardLevel.Off;
 
+    /// <summary>The cluster remembers the service's contract. A start and a check refuse an undeclared change of a meaning.</summary>
+    public bool ComparesContracts => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>An instance is unready until the cluster has accepted its contract, its consumers and its worker.</summary>
+    public bool WaitsForAcceptance => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>A test's fault mode also runs decisions twice.</summary>
     public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;
 

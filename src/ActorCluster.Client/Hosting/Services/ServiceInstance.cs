@@ -1,6 +1,9 @@
+using System.Diagnostics;
 using System.Reflection;
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -15,11 +18,20 @@ internal sealed class ServiceInstance(
     /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Consumers join within moments, so a probe waits for them. A probe's usual timeout is a second.</summary>
+    private static readonly TimeSpan AcceptanceWait = TimeSpan.FromMilliseconds(800);
+
+    private static readonly TimeSpan AcceptancePoll = TimeSpan.FromMilliseconds(20);
+    private static readonly WorkProblem Waiting = new(ProblemCause.Cluster, "the cluster has not accepted it yet");
+
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
+    private volatile bool _isAccepted = !identity.Defaults.WaitsForAcceptance;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <inheritdoc cref="ServiceContract.StartAsync"/>
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        work.OfType<ServiceContract>().SingleOrDefault()?.StartAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <exception cref="InvalidOperationException">Another service owns one of this service's names, or the format is held.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
@@ -62,14 +74,38 @@ internal sealed class ServiceInstance(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>A problem only degrades the instance: if all instances lose their database, they must still get commands.</summary>
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(reporter.Stage switch
+    /// <summary>Once accepted, an instance is only degraded: if all instances lose their database, they must still get commands.</summary>
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var failure = context.Registration.FailureStatus;
+        if (reporter.Stage != InstanceStage.Running)
         {
-            InstanceStage.Running => WorkPart.HealthOf(reporter.Parts, HealthStatus.Degraded),
-            InstanceStage.Starting => new(context.Registration.FailureStatus, "the instance is starting"),
-            _ => new(context.Registration.FailureStatus, "the instance is stopping"),
-        });
+            return new(failure, reporter.Stage == InstanceStage.Starting ? "the instance is starting" : "the instance is stopping");
+        }
+
+        if (!_isAccepted && await FindUnacceptedAsync(cancellationToken).ConfigureAwait(false) is [_, ..] unaccepted)
+        {
+            return WorkPart.HealthOf(unaccepted.Select(part => part with { Problem = part.Problem ?? Waiting }), failure);
+        }
+
+        _isAccepted = true;
+        return WorkPart.HealthOf(reporter.Parts, HealthStatus.Degraded);
+    }
+
+    private async Task<List<WorkPart>> FindUnacceptedAsync(CancellationToken cancellation)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            List<WorkPart> parts = [.. work.SelectMany(each => each.Unaccepted)];
+            if (parts.Count == 0 || parts.Exists(part => part.Problem is not null) || Stopwatch.GetElapsedTime(began) > AcceptanceWait)
+            {
+                return parts;
+            }
+
+            await Task.Delay(AcceptancePoll, cancellation).ConfigureAwait(false);
+        }
+    }
 
     private async Task<IEnumerable<string>> FindRefusalsAsync(IHostedWork part, CancellationToken cancellation)
     {

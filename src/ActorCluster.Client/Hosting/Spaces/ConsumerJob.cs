@@ -12,6 +12,8 @@ internal sealed class ConsumerJob(TopicConsumer first) : ISpaceJob
 
     public long Activity => _consumer.Deliveries;
 
+    public (bool IsAccepted, WorkProblem? Problem) Acceptance => (_consumer.HasJoined, _consumer.Failure);
+
     public Task<bool> HasWorkAsync(CancellationToken cancellation) => _consumer.HasWorkAsync(cancellation);
 
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)

@@ -13,6 +13,9 @@ internal interface ISpaceJob
     /// <summary>Changes whenever the job takes work.</summary>
     long Activity { get; }
 
+    /// <summary>Whether the cluster has ever accepted the running job. If not, its problem is null while it merely waits.</summary>
+    (bool IsAccepted, WorkProblem? Problem) Acceptance => (true, null);
+
     /// <summary>Whether work waits or is in flight. Apart from a first setup it must not write, or the space would never rest.</summary>
     Task<bool> HasWorkAsync(CancellationToken cancellation);
 

@@ -38,7 +38,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
     private readonly Handover _handover;
     private Task? _following;
     private string _digest = "";
-    private bool _hasListedAll;
+    private volatile bool _hasListedAll;
     private volatile WorkProblem? _problem;
 
     public ServedSpaces(IEnumerable<SpaceJobDefinition[]> definitions, IServiceProvider services, ILoggerFactory loggers)
@@ -69,6 +69,13 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
     }
 
     public IEnumerable<SpaceJobRunner> Runners => _tenants.Values.SelectMany(tenant => tenant.Runners);
+
+    /// <summary>One space that accepts a job is enough, because a single tenant's fault must not stop a deployment.</summary>
+    public IEnumerable<WorkPart> Unaccepted => _hasListedAll
+        ? Runners.Where(runner => runner.Definition.Part.Kind is PartKind.Handler or PartKind.Worker)
+            .GroupBy(runner => runner.Definition, runner => runner.Unaccepted).Where(job => !job.Contains(null))
+            .Select(job => job.MaxBy(part => part!.Problem is not null)!)
+        : [new(PartKind.Spaces, "served spaces", _problem)];
 
     public static IServiceCollection AddJob(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition> job) =>
         AddJobs(services, host => [job(host)]);
@@ -139,6 +146,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
 
     private async Task FollowAsync()
     {
+        await _cluster.Calls.Gate.WhenOpened.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!_stop.IsCancellationRequested)
         {
             try

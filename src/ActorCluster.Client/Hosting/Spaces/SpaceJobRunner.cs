@@ -28,6 +28,7 @@ internal sealed class SpaceJobRunner(
     private volatile ISpaceJob? _job;
     private volatile WorkProblem? _problem;
     private volatile bool _isRunning;
+    private volatile bool _hasRested;
 
     public SpaceJobDefinition Definition => definition;
 
@@ -37,6 +38,10 @@ internal sealed class SpaceJobRunner(
 
     /// <summary>Whether it neither runs nor has failed.</summary>
     public bool IsWaiting => !_isRunning && _problem is null;
+
+    /// <summary>Null once the cluster has accepted the job, or has told it that there is no work.</summary>
+    public WorkPart? Unaccepted =>
+        _hasRested || _job?.Acceptance.IsAccepted == true ? null : PartWith(_problem ?? _job?.Acceptance.Problem);
 
     private TimeProvider Time => space.Cluster.Calls.PollingTime;
 
@@ -61,6 +66,7 @@ internal sealed class SpaceJobRunner(
                 _changes.Reader.TryRead(out _);
                 var hasWork = idleTimeout is null || await AskAsync(job, stop).ConfigureAwait(false);
                 _problem = null;
+                _hasRested |= !hasWork;
                 await (hasWork ? ServeAsync(job, stop, abort) : _changes.Reader.WaitToReadAsync(stop).AsTask()).ConfigureAwait(false);
                 failures = 0;
             }
@@ -86,8 +92,11 @@ internal sealed class SpaceJobRunner(
     public async Task<WorkPart> CheckAsync(CancellationToken cancellation)
     {
         var problem = _problem ?? (_isRunning ? await _job!.CheckAsync(cancellation).ConfigureAwait(false) : null);
-        return new(definition.Part.Kind, definition.Part.Name, problem) { Subject = $"{definition.Name} in space {space.Name}" };
+        return PartWith(problem);
     }
+
+    private WorkPart PartWith(WorkProblem? problem) =>
+        new(definition.Part.Kind, definition.Part.Name, problem) { Subject = $"{definition.Name} in space {space.Name}" };
 
     private async Task<bool> AskAsync(ISpaceJob job, CancellationToken stop)
     {

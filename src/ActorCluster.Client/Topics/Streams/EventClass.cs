@@ -14,6 +14,7 @@ internal sealed class EventClass
     private static readonly ConcurrentDictionary<Type, EventClass> s_known = new();
 
     private readonly Dictionary<string, Func<Event, object>> _readers = [];
+    private readonly Dictionary<string, Type> _storedClasses = [];
     private readonly HashSet<Type> _olderClasses = [];
     private readonly Lazy<Dictionary<string, Type>> _namesakesByHeader;
 
@@ -37,6 +38,11 @@ internal sealed class EventClass
         }
 
         _readsNameDirectly = Name is not null && _readers.TryAdd(Name, stored => ReadAs(type, stored));
+        if (_readsNameDirectly)
+        {
+            _storedClasses[Name!] = type;
+        }
+
         _header = _readsNameDirectly && !type.IsDefined(typeof(EventTypeAttribute)) ? ClassHeader.ValueOf(type) : null;
         _namesakesByHeader = new(FindNamesakes);
     }
@@ -52,6 +58,9 @@ internal sealed class EventClass
     public bool HasUpcasts => _olderClasses.Count > 0;
 
     public IReadOnlyCollection<string> StoredTypes => _readers.Keys;
+
+    /// <summary>For each stored type, the class as which its JSON is read before any upcast.</summary>
+    public IReadOnlyDictionary<string, Type> StoredClasses => _storedClasses;
 
     /// <exception cref="InvalidOperationException">One of the class's upcasts is malformed.</exception>
     public static EventClass Of(Type type) => Unchecked(type).Checked();
@@ -122,7 +131,7 @@ internal sealed class EventClass
         _olderClasses.Add(older);
         if (method.GetCustomAttribute<UpcastAttribute>()!.StoredType is { } storedType)
         {
-            return AddReader(storedType, method, stored => ReadAs(older, stored));
+            return AddReader(storedType, older, method, stored => ReadAs(older, stored));
         }
 
         var source = new EventClass(older, [.. newer, Type]);
@@ -137,11 +146,13 @@ internal sealed class EventClass
         }
 
         _olderClasses.UnionWith(source._olderClasses);
-        return source.Problem ?? source.StoredTypes.Select(type => AddReader(type, method, source.Read)).OfType<string>().FirstOrDefault();
+        return source.Problem ?? source.StoredClasses.Select(each => AddReader(each.Key, each.Value, method, source.Read))
+            .OfType<string>().FirstOrDefault();
     }
 
-    private string? AddReader(string storedType, MethodInfo upcast, Func<Event, object> readOld)
+    private string? AddReader(string storedType, Type storedClass, MethodInfo upcast, Func<Event, object> readOld)
     {
+        _storedClasses.TryAdd(storedType, storedClass);
         return _readers.TryAdd(storedType, Convert) ? null : $"is the second upcast for events of type '{storedType}'";
 
         object Convert(Event stored) => upcast.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [readOld(stored)], null)

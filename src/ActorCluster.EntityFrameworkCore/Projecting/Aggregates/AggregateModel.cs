@@ -1,4 +1,5 @@
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
@@ -124,9 +125,17 @@ internal static class AggregateModel
                 site => (ProjectionTable)Activator.CreateInstance(table, site, build, deletion)!)
             {
                 ShownName = entity.GetSchemaQualifiedTableName() ?? entity.ClrType.Name,
+                Declaration = DeclarationOf(entity.ClrType),
             };
         });
     }
+
+    private static DeclaredTopic? DeclarationOf(Type aggregate) =>
+        (DeclaredTopic?)new Func<DeclaredTopic?>(DeclarationOf<object>).Method.GetGenericMethodDefinition()
+            .MakeGenericMethod(aggregate).Invoke(null, null);
+
+    private static DeclaredTopic? DeclarationOf<T>()
+        where T : class => AggregateType<T>.Unchecked.Declaration;
 
     private static IEnumerable<string> PassedOverBy(Type aggregate) =>
         (IEnumerable<string>)new Func<IEnumerable<string>>(PassedOverBy<object>).Method.GetGenericMethodDefinition()

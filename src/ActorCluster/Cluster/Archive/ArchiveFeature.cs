@@ -41,7 +41,8 @@ internal sealed class ArchiveFeature : Feature
             warnings = warnings.Prepend(NodeHandover.Warning);
         }
 
-        return replica.Services.Find<ProductionWatch>()?.Warning is { } standing ? warnings.Prepend(standing) : warnings;
+        var watch = replica.Services.Find<ProductionWatch>();
+        return new[] { watch?.Warning, watch?.LossWarning }.OfType<string>().Concat(warnings);
     }
 
     public override string? Unreadiness(LocalNode node)
@@ -106,7 +107,7 @@ internal sealed class ArchiveFeature : Feature
                 var drain = new Drain(archive, watch, node.Fence, node.Plan, () => node.HostedSpaces, Drained, node.FlushAuditAsync);
                 drain.HoldChanged += () => root.Scope.Events.Publish(new PauseChanged());
                 var handover = new NodeHandover(archive, drain, mark, watch, root.Group, root.Scope.Log);
-                root.Services.Add(handover).Start(root.Background);
+                root.Services.Add(handover).Start(root.Background, root.Log);
             }
         }
 

@@ -7,7 +7,12 @@ namespace ActorCluster.Archive.Handovers;
 
 /// <summary>One object of a <see cref="HandoverLog"/>. See <see cref="HandoverView"/>.</summary>
 internal sealed record HandoverStep(
-    [property: JsonConverter(typeof(JsonStringEnumConverter<HandoverStage>))] HandoverStage Stage, string Successor, long TimeoutMs);
+    [property: JsonConverter(typeof(JsonStringEnumConverter<HandoverStage>))] HandoverStage Stage, string Successor, long TimeoutMs)
+{
+    /// <inheritdoc cref="HandoverLog.Contracts"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Contracts { get; init; }
+}
 
 /// <summary>
 /// One instance's reader and writer of the steps of a cluster's handover. They lie in the default space's history, where 0.9.0 never reads
@@ -34,6 +39,14 @@ internal sealed class HandoverLog(IObjectStore store, string cluster, TimeSpan t
     /// <summary>As of the last call that has succeeded. There must have been one.</summary>
     public HandoverView View =>
         new(_last!.Stage, _last.Successor, _silentMs, Math.Max(_timeoutMs, _last.TimeoutMs), (long)Interval.TotalMilliseconds);
+
+    /// <summary>
+    /// The histories of the default space's contracts by service, as of the last step. A successor needs them before it has any data.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Contracts => _last?.Contracts;
+
+    /// <summary>The predecessor sets this. Any other step repeats the <see cref="Contracts"/> of the step before.</summary>
+    public IReadOnlyDictionary<string, string>? OwnContracts { get; set; }
 
     /// <summary>The first call lists the steps. Each later one costs a single read while nothing happens.</summary>
     public async Task ReadAsync(CancellationToken cancellation)
@@ -64,7 +77,10 @@ internal sealed class HandoverLog(IObjectStore store, string cluster, TimeSpan t
     /// <summary>Tries to write the step after <see cref="View"/>, which then shows that step or the one that came first.</summary>
     public async Task AppendAsync(HandoverStage stage, string successor, CancellationToken cancellation)
     {
-        var step = new HandoverStep(stage, successor, stage == HandoverStage.Serving ? _timeoutMs : View.TimeoutMs);
+        var step = new HandoverStep(stage, successor, stage == HandoverStage.Serving ? _timeoutMs : View.TimeoutMs)
+        {
+            Contracts = (OwnContracts ?? Contracts) is { Count: > 0 } contracts ? contracts : null,
+        };
         var name = NameOf(_number + 1);
         var isCreated = await store.CreateJsonAsync(name, step, cancellation);
         See(_number + 1, isCreated ? step : await store.RequireJsonAsync<HandoverStep>(name, cancellation));

@@ -18,12 +18,23 @@ internal sealed class HandoverRequest
     /// <param name="warn">Takes lines for the operator.</param>
     public HandoverRequest(IObjectStore store, string cluster, TimeSpan timeout, Action<string> warn)
     {
-        _log = new(store, cluster, timeout, TimeProvider.System);
-        _successor = new(_log, Id, cluster, () => Production.ReadAsync(store, default));
+        var resending = new ResendingStore(store, timeout, TimeProvider.System);
+        _log = new(resending, cluster, timeout, TimeProvider.System);
+        _successor = new(_log, Id, cluster, () => Production.ReadAsync(resending, default));
         _warn = warn;
     }
 
     public string Id { get; } = $"{Guid.NewGuid():N}";
+
+    /// <inheritdoc cref="Successor.HasTimedOut"/>
+    public bool HasTimedOut => _successor.HasTimedOut;
+
+    /// <summary>Reads <see cref="HandoverLog.Contracts"/>. The predecessor does not notice that.</summary>
+    public async Task<IReadOnlyDictionary<string, string>?> ReadContractsAsync()
+    {
+        await _log.ReadAsync(default);
+        return _log.Contracts;
+    }
 
     /// <summary>Asks, and waits for as long as the predecessor or another successor shows that it is alive.</summary>
     public async Task<SuccessorStatus> WaitAsync()

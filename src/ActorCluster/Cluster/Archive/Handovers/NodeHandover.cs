@@ -1,6 +1,9 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Background;
+using ActorCluster.Core.Services;
+using ActorCluster.Machine;
+using ActorCluster.Upkeep;
 using Akka.Event;
 
 namespace ActorCluster.Archive.Handovers;
@@ -30,6 +33,7 @@ internal sealed class NodeHandover(
     private volatile bool _isRead;
     private volatile HandoverStage _stage;
     private volatile string? _failure;
+    private volatile Dictionary<string, string>? _contracts;
 
     /// <summary>Whether the archive has every write that this node has acknowledged, and the node takes no more.</summary>
     public bool IsReleased => _isReleased;
@@ -53,11 +57,18 @@ internal sealed class NodeHandover(
 
     private string Cluster => History.IdOf(group.ClusterId);
 
-    public void Start(BackgroundRunner runner)
+    /// <param name="runner">The default replica's.</param>
+    /// <param name="replica">That replica's state.</param>
+    public void Start(BackgroundRunner runner, IReplica replica)
     {
         drain.SetHeld(_isReleased);
         _task = runner.Add(new("the check for a successor", TaskRole.ServingReplica, AnswerAsync));
         runner.Add(new("the renewal of this instance's takeover", TaskRole.Replica, RenewAsync));
+
+        // A busy state machine must not make this instance silent, so the steps do not wait for this.
+        var reading = runner.Add(new("the reading of contracts", TaskRole.ServingReplica, _ => ReadContractsAsync(replica)));
+        runner.On<ContractTouched>(_ => reading.Wake());
+        runner.On<StateReplaced>(_ => reading.Wake());
     }
 
     /// <summary>Uploads the last writes at an orderly stop, and spares the next instance its wait.</summary>
@@ -128,6 +139,19 @@ internal sealed class NodeHandover(
         }
     }
 
+    private async Task<NextRun> ReadContractsAsync(IReplica replica)
+    {
+        var contracts = await replica.InspectAsync(state =>
+            ServiceContracts.All(state.Store).ToDictionary(each => each.Service, each => each.History));
+        if (contracts.Count > 0 || _contracts is not null)
+        {
+            _contracts = contracts;
+            _task!.Wake();
+        }
+
+        return NextRun.WhenWoken;
+    }
+
     private async Task<NextRun> AnswerAsync(CancellationToken cancellation)
     {
         _log ??= OpenLog(Cluster);
@@ -143,6 +167,12 @@ internal sealed class NodeHandover(
         {
             _announcedIn = current;
             _log.Forget();
+            predecessor.AnnounceAgain();
+        }
+
+        if (_contracts is { } contracts && !ReferenceEquals(contracts, _log.OwnContracts))
+        {
+            _log.OwnContracts = contracts;
             predecessor.AnnounceAgain();
         }
 
@@ -194,5 +224,9 @@ internal sealed class NodeHandover(
         return NextRun.After(_takenLog.Interval);
     }
 
-    private HandoverLog OpenLog(string cluster) => new(archive.Store, cluster, archive.Settings.HandoverTimeout, archive.Time);
+    private HandoverLog OpenLog(string cluster)
+    {
+        var timeout = archive.Settings.HandoverTimeout;
+        return new(new ResendingStore(archive.Store, timeout, archive.Time), cluster, timeout, archive.Time);
+    }
 }

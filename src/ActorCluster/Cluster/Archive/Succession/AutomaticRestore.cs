@@ -19,13 +19,20 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
 {
     private readonly string _backupPath = BackupRestore.PathOf(settings);
 
-    private bool HasData => HasFiles(DataDirectory.JournalFolder(settings.DataDirectory))
+    /// <summary>Gets the predecessor's <see cref="HandoverLog.Contracts"/> before that is asked. It throws to end the start.</summary>
+    public Action<IReadOnlyDictionary<string, string>>? Approve { get; init; }
+
+    /// <summary>Whether a start with these settings would ask another instance to hand over.</summary>
+    public static bool IsDue(NodeSettings settings) =>
+        settings.Archive is { RestoresWhenEmpty: true } && !HasData(settings) && !HasOperatorsBackup(BackupRestore.PathOf(settings));
+
+    private static bool HasData(NodeSettings settings) => HasFiles(DataDirectory.JournalFolder(settings.DataDirectory))
         || HasFiles(DataDirectory.SnapshotsFolder(settings))
         || DiskPath.Exists(DataDirectory.JournalFile(settings.DataDirectory));
 
     /// <summary>An operator's restore can be a drill, which must not end production.</summary>
-    private bool HasOperatorsBackup => Takeover.Find(_backupPath) is not { IsAutomatic: true }
-        && (DiskPath.Exists(_backupPath) || DiskPath.Exists(_backupPath + BackupFile.PartSuffix));
+    private static bool HasOperatorsBackup(string path) =>
+        (DiskPath.Exists(path) || DiskPath.Exists(path + BackupFile.PartSuffix)) && Takeover.Find(path) is not { IsAutomatic: true };
 
     /// <exception cref="IOException">The store cannot be reached, or its production cannot be restored.</exception>
     public void Run()
@@ -36,12 +43,12 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         }
 
         var mark = new ReleaseMark(settings.DataDirectory);
-        if (HasData && mark.Exists)
+        if (HasData(settings) && mark.Exists)
         {
             BlockingThreads.RunAsync(() => mark.RevokeAsync(archive, log)).GetAwaiter().GetResult();
         }
 
-        if (HasData || HasOperatorsBackup)
+        if (!IsDue(settings))
         {
             return;
         }
@@ -119,10 +126,15 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
             throw new IOException(rival);
         }
 
+        var request = new HandoverRequest(store, cluster, archive.HandoverTimeout, log);
+        if (Approve is not null && await request.ReadContractsAsync() is { } contracts)
+        {
+            Approve(contracts);
+        }
+
         log(catalog is null
             ? $"{settings.Name} has an empty folder, and {archive} has no cluster to restore. It begins anew."
             : $"{settings.Name} has an empty folder. It asks cluster {cluster} in {archive} to hand over, and restores it.");
-        var request = new HandoverRequest(store, cluster, archive.HandoverTimeout, log);
         var status = await request.WaitAsync();
         if (status == SuccessorStatus.Outdated)
         {
@@ -130,7 +142,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         }
 
         var takeover = catalog is null ? Takeover.OfEmptyArchive : await RestoreAsync(store, cluster, request, status);
-        return takeover with { IsAutomatic = true, Successor = request.Id };
+        return takeover with { IsAutomatic = true, Successor = request.Id, FollowsSilence = catalog is not null && request.HasTimedOut };
     }
 
     /// <summary>

@@ -24,7 +24,10 @@ internal sealed class ProductionWatch(
     private const int ShortestPauseMs = 100;
     private const int LongestPauseMs = 20_000;
     private const int PendingWarnsAfterMs = 60_000;
+    private const int LossWarnsForMs = 3_600_000;
 
+    private readonly bool _followsSilence = Takeover.Find(backupPath) is { FollowsSilence: true };
+    private readonly long _startedAtMs = archive.Time.NowMs;
     private volatile ClusterStanding _standing;
     private volatile Takeover? _takeover = Takeover.Find(backupPath);
     private RunningTask? _task;
@@ -55,6 +58,11 @@ internal sealed class ProductionWatch(
             "this cluster is not the archive's production until its first bases are uploaded",
         _ => null,
     };
+
+    /// <summary>It degrades nothing, and ends by itself, because an operator cannot repair it here.</summary>
+    public string? LossWarning => _followsSilence && archive.Time.NowMs - _startedAtMs < LossWarnsForMs
+        ? "this instance has replaced one that never answered: writes that the former instance had not uploaded are lost"
+        : null;
 
     private long StandingMs => archive.Time.NowMs - Volatile.Read(ref _standingSinceMs);
 

@@ -23,6 +23,9 @@ internal sealed record Takeover(string Replaced, string Source)
     /// <summary>That node's name in its predecessor's handover; empty for a command, and from 0.9.0.</summary>
     public string Successor { get; init; } = "";
 
+    /// <summary>Whether the predecessor has never answered, so that its last writes may be lost.</summary>
+    public bool FollowsSilence { get; init; }
+
     [JsonIgnore]
     public bool BeginsAnew => Source.Length == 0;
 

@@ -1,0 +1,194 @@
+using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Client.Hosting.Contracts;
+
+/// <summary>
+/// Compares this build's contract with the recorded ones, and records it. Thread-safe.
+/// <code>
+/// the client is made    its WriteGate is closed
+/// the host starts       the comparison opens the gate, or fails the start
+/// the host has started  the contract is recorded, after all other claims
+/// </code>
+/// If the cluster cannot be reached, the host starts with the gate closed. Each write and each check of the instance then compare again.
+/// </summary>
+internal sealed class ServiceContract : IHostedWork
+{
+    private const string Subject = "contract";
+
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(2);
+    private static readonly WorkProblem NotCompared = new(ProblemCause.Cluster, "it is not compared yet, so this instance writes nothing");
+
+    private readonly ServiceIdentity _identity;
+    private readonly IServiceProvider _services;
+    private readonly ILogger _log;
+    private readonly ClusterCalls? _calls;
+    private readonly ClusterCalls? _briefCalls;
+    private readonly Lazy<Task<Contract>> _build;
+    private volatile string? _refusal;
+    private volatile WorkProblem? _failure;
+    private volatile bool _isCompared;
+    private volatile bool _isSettled;
+
+    public ServiceContract(ServiceIdentity identity, IServiceProvider services, ILoggerFactory loggers)
+    {
+        _identity = identity;
+        _services = services;
+        _log = loggers.CreateLogger(InstanceReporter.LogCategory);
+        _calls = HostCluster.In(services)?.Client?.Calls;
+        _briefCalls = _calls is null ? null : _calls.WithOwnChoice().WithTimeout(AttemptTimeout) with { RetryFor = RetryFor };
+        _build = new(BuildAsync);
+
+        // A mock has no contract.
+        _isCompared = _isSettled = _calls is null;
+    }
+
+    public ClaimOrder ClaimOrder => ClaimOrder.RecordsBuild;
+
+    public IEnumerable<WorkPart> Unaccepted => _isCompared && _refusal is null ? [] : [Part];
+
+    /// <summary>Nodes of the previous release refuse a report with a kind of part that they do not know.</summary>
+    private WorkPart Part => new(PartKind.Worker, Subject, _refusal is { } text ? new(ProblemCause.Setup, text) : _failure ?? NotCompared);
+
+    private bool OnlyWarns => _services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+
+    public static void AddTo(IServiceCollection services) =>
+        services.AddSingleton<ServiceContract>().AddSingleton<IHostedWork>(host => host.GetRequiredService<ServiceContract>());
+
+    /// <exception cref="InvalidOperationException">The build changes a meaning without declaring that.</exception>
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        if (_calls is { IsInProcess: true } && _services.GetService<EmbeddedCluster>() is { } embedded)
+        {
+            await embedded.StartAsync(cancellation).ConfigureAwait(false);
+        }
+
+        await (_isCompared ? Task.CompletedTask : TryAsync(token => CompareAsync(_briefCalls!, token), cancellation)).ConfigureAwait(false);
+        if (_refusal is { } refusal)
+        {
+            throw new InvalidOperationException(refusal);
+        }
+    }
+
+    /// <summary>The condition of the client's gate.</summary>
+    /// <exception cref="ActorClusterException">This instance must not write.</exception>
+    public async Task RequireAsync(CancellationToken cancellation)
+    {
+        await (_isCompared || _refusal is not null ? Task.CompletedTask : CompareAsync(_calls!, cancellation)).ConfigureAwait(false);
+        if (_refusal is { } refusal)
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, $"this instance writes nothing, because {refusal}");
+        }
+    }
+
+    /// <summary>For an embedded node that is about to replace another, and so cannot be asked yet.</summary>
+    /// <returns>Takes each service's history, and throws an <see cref="InvalidOperationException"/> if it refuses this build.</returns>
+    public async Task<Action<IReadOnlyDictionary<string, string>>> PrepareApprovalAsync()
+    {
+        var build = await BuildAsync().ConfigureAwait(false);
+        var onlyWarns = OnlyWarns;
+        return histories =>
+        {
+            var stored = _identity.Lineage.Select(histories.GetValueOrDefault).FirstOrDefault(each => each is not null);
+            if (!onlyWarns && RefusalOf(build, ContractHistory.Decode(stored ?? "")) is { } refusal)
+            {
+                throw new InvalidOperationException(refusal);
+            }
+        };
+    }
+
+    public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
+    {
+        await TryAsync(RecordAsync, cancellation).ConfigureAwait(false);
+        return _refusal is { } refusal ? [refusal] : [];
+    }
+
+    public async Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation)
+    {
+        await TryAsync(RecordAsync, cancellation).ConfigureAwait(false);
+        return _isSettled && _refusal is null ? [] : [Part];
+    }
+
+    public Task HandOverAsync(CancellationToken hostTimeout) => Task.CompletedTask;
+
+    private async Task<Contract> BuildAsync()
+    {
+        using var ownSpace = SpaceScope.Replace(null);
+        return _calls is null ? new([], []) : (await ContractBuilder.OfAsync(_services, _calls.Values).ConfigureAwait(false)).Build();
+    }
+
+    private string? RefusalOf(Contract build, ContractHistory history)
+    {
+        var undeclared = ContractRules.ChangesOf(build, history).FindAll(each => !_identity.Options.Changes.Contains(each.Intent));
+        return undeclared.Count == 0
+            ? null
+            : $"this build of service '{_identity.Name}' would change the meaning of stored data. Declarations go into "
+                + $"AddActorClusterService.{Environment.NewLine}{string.Join(Environment.NewLine, undeclared)}";
+    }
+
+    /// <summary>The instance's health and report show a failure, and its next check tries again.</summary>
+    private async Task TryAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
+    {
+        try
+        {
+            await step(cancellation).ConfigureAwait(false);
+        }
+        catch (ActorClusterException failure)
+        {
+            _failure = _isCompared
+                ? new(ProblemCause.Work, $"it is not recorded yet: {failure.Message}")
+                : new(WorkProblem.CauseOf(failure, ProblemCause.Cluster), $"{NotCompared.Text}: {failure.Message}");
+        }
+    }
+
+    private async Task<(long Version, ContractHistory History)> CompareAsync(ClusterCalls calls, CancellationToken cancellation)
+    {
+        var build = await _build.Value.ConfigureAwait(false);
+        var stored = await new ContractCalls(calls, _identity).ReadAsync(cancellation).ConfigureAwait(false);
+        var refusal = RefusalOf(build, stored.History);
+        if (refusal is not null && !OnlyWarns)
+        {
+            _refusal = refusal;
+            _isSettled = true;
+            calls.Gate.CloseAgain();
+            _log.LogError("This instance writes nothing, because {Refusal}", refusal);
+            return stored;
+        }
+
+        if (refusal is not null && !_isSettled)
+        {
+            // Recording it would end the warning, and make production accept the build if that shares this cluster.
+            _isSettled = true;
+            _log.LogWarning("Outside the Development environment the start would fail, because {Refusal}", refusal);
+        }
+
+        _isCompared = true;
+        if (_refusal is null)
+        {
+            calls.Gate.Open();
+        }
+
+        return stored;
+    }
+
+    private async Task RecordAsync(CancellationToken cancellation)
+    {
+        while (!_isSettled)
+        {
+            var (version, history) = await CompareAsync(_briefCalls!, cancellation).ConfigureAwait(false);
+            var next = history.After(await _build.Value.ConfigureAwait(false), _identity.Options.Changes);
+            var isCurrent = version > 0 && ReferenceEquals(next, history);
+            if (_isSettled || isCurrent
+                || await new ContractCalls(_briefCalls!, _identity).TryWriteAsync(version, next, cancellation).ConfigureAwait(false))
+            {
+                _isSettled = true;
+            }
+        }
+    }
+}

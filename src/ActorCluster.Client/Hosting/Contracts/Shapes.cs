@@ -1,0 +1,141 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ActorCluster.Client.Values.Serialization;
+
+namespace ActorCluster.Client.Hosting.Contracts;
+
+/// <summary>Takes the <see cref="Shape"/> of one type from the serializer's metadata.</summary>
+internal sealed class Shapes
+{
+    /// <summary>Classes that all refer to each other have too many paths. The rest of such a type is opaque.</summary>
+    private const int MaxClasses = 500;
+
+    private const int MaxDepth = 20;
+
+    private static readonly Shape Opaque = new(Shape.Opaque);
+
+    private readonly ValueSerializer _values;
+    private readonly Stack<Type> _outer = [];
+    private int _classes;
+
+    private Shapes(ValueSerializer values) => _values = values;
+
+    public static Shape Of(Type type, ValueSerializer values) => new Shapes(values).Of(type);
+
+    private static bool IsOfLibrary(JsonConverter converter) =>
+        converter.GetType().Assembly == typeof(JsonSerializer).Assembly || ValueConverters.Made(converter);
+
+    private static Shape OfEnum(Type type, bool isByName)
+    {
+        var numbers = type.GetFields(BindingFlags.Public | BindingFlags.Static).GroupBy(
+            field => Convert.ToString(field.GetRawConstantValue(), CultureInfo.InvariantCulture)!,
+            field => field.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? field.Name);
+        return new(isByName ? Shape.EnumByName : Shape.Enum)
+        {
+            Values = Shape.Sorted(numbers.Select(names => (names.Key, names.Order(StringComparer.Ordinal).ToArray()))),
+        };
+    }
+
+    private static bool WritesNames(JsonTypeInfo contract) =>
+        Enum.GetValues(contract.Type) is { Length: > 0 } values && JsonSerializer.Serialize(values.GetValue(0), contract)[0] == '"';
+
+    private static Shape OfScalar(Type type)
+    {
+        var takesAnyJson = type == typeof(object) || type.Assembly == typeof(JsonNode).Assembly;
+        return takesAnyJson || !TypeFields.IsOfFramework(type) ? Opaque : new(type.Name.ToLowerInvariant());
+    }
+
+    private Shape Of(Type type)
+    {
+        if (_outer.Contains(type))
+        {
+            return new(Shape.Recursive);
+        }
+
+        if (_outer.Count == MaxDepth || ContractOf(type) is not { } contract || !IsOfLibrary(contract.Converter))
+        {
+            return Opaque;
+        }
+
+        if (Nullable.GetUnderlyingType(type) is { } underlying)
+        {
+            return Of(underlying) with { IsNullable = true };
+        }
+
+        if (type.IsEnum)
+        {
+            return OfEnum(type, WritesNames(contract));
+        }
+
+        _outer.Push(type);
+        var shape = contract.Kind == JsonTypeInfoKind.Object ? OfClass(contract)
+            : ValueConverters.ElementOf(contract) is { } element ? OfCollection(contract, element)
+            : OfScalar(type);
+        _outer.Pop();
+        return shape;
+    }
+
+    /// <returns>Null for a type that cannot be stored. Its first value reports that.</returns>
+    private JsonTypeInfo? ContractOf(Type type)
+    {
+        try
+        {
+            return type.ContainsGenericParameters ? null : _values.ContractOf(type);
+        }
+        catch (NotSupportedException)
+        {
+            return null;
+        }
+    }
+
+    private Shape OfCollection(JsonTypeInfo contract, Type element)
+    {
+        var key = contract is { Kind: JsonTypeInfoKind.None, Type.GenericTypeArguments: [var first, _] } ? first : contract.KeyType;
+        Dictionary<string, Shape> parts = new() { ["[]"] = Of(element) };
+        if (key is not null)
+        {
+            var shape = Of(key);
+            parts["{}"] = shape.Kind == Shape.Enum ? shape with { Kind = Shape.EnumByName } : shape;
+        }
+
+        return new(key is null ? Shape.List : Shape.Map) { Parts = parts };
+    }
+
+    private Shape OfClass(JsonTypeInfo contract)
+    {
+        if (++_classes > MaxClasses)
+        {
+            return Opaque;
+        }
+
+        var members = contract.Properties
+            .Where(each => !each.IsExtensionData && TypeFields.IsRead(each) && TypeFields.RoleOf(each).HoldsData)
+            .OrderBy(each => each.Name, StringComparer.Ordinal)
+            .Select(each => ($".{each.Name}", OfMember(each) with { IsRequired = each.IsRequired }));
+        var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Where(each => each.TypeDiscriminator is not null)
+            .Select(each => ($"#{each.TypeDiscriminator}", Of(each.DerivedType)));
+        return new(Shape.Object) { Parts = Shape.Sorted(members.Concat(derived)) };
+    }
+
+    private Shape OfMember(JsonPropertyInfo member)
+    {
+        if (member.CustomConverter is null)
+        {
+            return Of(member.PropertyType);
+        }
+
+        var type = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
+        var converter = (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonConverterAttribute>()?.ConverterType;
+        if (!type.IsEnum || converter?.Assembly != typeof(JsonSerializer).Assembly)
+        {
+            return Opaque;
+        }
+
+        var isByName = converter.Name.StartsWith(nameof(JsonStringEnumConverter), StringComparison.Ordinal);
+        return OfEnum(type, isByName) with { IsNullable = type != member.PropertyType };
+    }
+}
