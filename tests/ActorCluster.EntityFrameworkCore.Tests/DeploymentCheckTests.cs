@@ -97,7 +97,9 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             for (var round = 0; round < Tier.Pick(8, 40); round++)
             {
                 var (exitCode, output) = await shop.CheckAsync(new(), ["--fail-on-change"]);
-                var results = output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[..^1];
+
+                // A signal that has arrived before its wait is listed.
+                string[] results = [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[..^1].Where(IsNoEarlySignal)];
                 Assert.True(exitCode == 0 && results.Length == 6 && results.All(line => line.Contains("  ok  ")), output);
             }
         }
@@ -106,6 +108,8 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             await stop.CancelAsync();
             await load;
         }
+
+        static bool IsNoEarlySignal(string line) => !Regex.IsMatch(line, "^Payment +note .* keep a signal .*: settled");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.EntityFrameworkCore;
@@ -28,6 +29,44 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
         await using var db = app.NewContext<ModelDb>();
         await db.Database.ExecuteSqlRawAsync(string.Concat("UPDATE \"Account\" SET ", assignment));
         Assert.Contains($"1 of 1 rows would change (a: {change}", await CheckAsync(app));
+    }
+
+    [Fact]
+    public async Task Owned_rows_in_another_table_are_compared()
+    {
+        Action<ModelBuilder> model = builder => Map(builder, "owned table");
+        var app = await StartAsync<ModelDb>(services => Add(services, model));
+        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await app.Get<DbProjections<ModelDb>>().WaitAsync<Account>();
+        Assert.Contains("1 rows stay as they are", await CheckAsync(app));
+
+        await using var db = app.NewContext<ModelDb>();
+        await db.Database.ExecuteSqlRawAsync("""UPDATE "Addresses" SET "Floor" = 9""");
+        var output = await CheckAsync(app);
+        Assert.Contains("1 of 1 rows would change (a: Earlier [{City: 'Köln', Floor: 9}] -> [{City: 'Köln', Floor: 2}])", output);
+        Assert.DoesNotContain("stay as they are", output);
+    }
+
+    [Fact]
+    public async Task The_order_of_a_set_is_no_difference()
+    {
+        Action<ModelBuilder> model = builder => builder.AggregateTable<Article>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1);
+        var app = await StartAsync<ModelDb>(services => Add(services, model));
+        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await app.Get<DbProjections<ModelDb>>().WaitAsync<Article>();
+
+        await ReplaceTagsAsync("'ann', '*'", "'bob', 'ann'", "'*', 'bob'");
+        Assert.Contains("1 rows stay as they are", await CheckAsync(app));
+
+        await ReplaceTagsAsync("'bob', 'eve'");
+        Assert.Contains("1 of 1 rows would stay outdated", await CheckAsync(app, expectedCode: 1));
+
+        async Task ReplaceTagsAsync(params string[] pairs)
+        {
+            await using var db = app.NewContext<ModelDb>();
+            var value = pairs.Aggregate("\"Tags\"", (inner, pair) => $"replace({inner}, {pair})");
+            await db.Database.ExecuteSqlRawAsync(string.Concat("UPDATE \"Article\" SET \"Tags\" = ", value));
+        }
     }
 
     [Fact]
@@ -75,11 +114,11 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
         Assert.Contains("would change (2: a new row)", await CheckAsync(app.Instance));
     }
 
-    private static async Task<string> CheckAsync(Instance app)
+    private static async Task<string> CheckAsync(Instance app, int expectedCode = 0)
     {
         var output = new StringWriter();
         var exitCode = await new CheckCommand(app.Host.Services, output, TextWriter.Null).RunAsync([], default);
-        Assert.True(exitCode == 0, $"{output}");
+        Assert.True(exitCode == expectedCode, $"{output}");
         return $"{output}";
     }
 
@@ -102,6 +141,10 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
         {
             Own(table);
         }
+        else if (mapping == "owned table")
+        {
+            table.OwnsMany(account => account.Earlier, earlier => earlier.ToTable("Addresses").HasKey("Id"));
+        }
         else if (mapping == "own key")
         {
             table.HasKey(account => account.Code);
@@ -114,6 +157,11 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     private sealed record Opened(string Name);
 
     private sealed record Address(string City, int Floor);
+
+    private sealed record Article(ImmutableHashSet<string> Tags)
+    {
+        public static Article Create(Opened opened) => new([opened.Name, "bob"]);
+    }
 
     private sealed class Account
     {

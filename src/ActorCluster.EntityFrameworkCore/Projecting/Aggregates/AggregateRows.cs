@@ -9,8 +9,8 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 internal sealed record RowSource(string Key, long Version, long Offset);
 
 /// <summary>
-/// The statements on an aggregate's table, for the rows of the current space. None reads a member's column, which an earlier version of
-/// the class may have written. They find a row by its key's hash, because a database may refuse a key or take two for equal.
+/// The statements on an aggregate's table, for the rows of the current space. Only a check reads a member's column, which an earlier
+/// version of the class may have written. They find a row by its key's hash, because a database may refuse a key or take two for equal.
 /// </summary>
 internal sealed class AggregateRows<T>(DbContext db)
     where T : class
@@ -36,6 +36,17 @@ internal sealed class AggregateRows<T>(DbContext db)
         var rows = await SourcesOf(keys.Select(ErasureList.HashOf)).ToListAsync(cancellation).ConfigureAwait(false);
         return rows.ToDictionary(row => row.Key);
     }
+
+    /// <summary>The stored objects with their owned members, by key and version.</summary>
+    public Task<Dictionary<(string Key, long Version), T>> LoadAsync(IEnumerable<string> keys, CancellationToken cancellation) =>
+        WithHashes(keys.Select(ErasureList.HashOf)).AsSingleQuery()
+            .Select(row => new
+            {
+                Key = EF.Property<string>(row, AggregateModel.Key),
+                Version = EF.Property<long>(row, AggregateModel.Version),
+                State = row,
+            })
+            .ToDictionaryAsync(each => (each.Key, each.Version), each => each.State, cancellation);
 
     /// <summary>The keys whose rows are from before their erasure.</summary>
     public async Task<List<string>> FindErasedAsync(IReadOnlyList<ErasedStream> erased, CancellationToken cancellation)

@@ -95,7 +95,7 @@ internal static class RowColumns
         }
     }
 
-    private static IEnumerable<INavigation> OwnedBy(ITypeBase type) =>
+    public static IEnumerable<INavigation> OwnedBy(ITypeBase type) =>
         (type as IEntityType)?.GetNavigations().Where(each => each.ForeignKey.IsOwnership && !each.IsOnDependent) ?? [];
 
     private static RowColumn? ColumnOf(IEntityType entity, IProperty property)
@@ -140,7 +140,7 @@ internal static class RowColumns
             : null;
 
     /// <summary>A constant default is for the rows that a migration finds. It must not replace a member that is 0 or false.</summary>
-    private static bool IsGenerated(IProperty property) => property.GetValueGeneratorFactory() is not null
+    public static bool IsGenerated(IProperty property) => property.GetValueGeneratorFactory() is not null
         || (property.ValueGenerated != ValueGenerated.Never && property.FindAnnotation(RelationalAnnotationNames.DefaultValue) is null);
 
     private static Func<StreamRow, object?> MemberOf(Func<StreamRow, object?> owner, IPropertyBase member)

@@ -30,6 +30,9 @@ internal sealed record RowDifference(StreamRow Expected, RowMatch Match)
 {
     /// <summary>The changed members, with a text such as "5 -> 0".</summary>
     public IReadOnlyList<(string Member, string Change)> Changes { get; init; } = [];
+
+    /// <summary>Why an uncompared row could not be loaded either.</summary>
+    public string? Obstacle { get; init; }
 }
 
 /// <summary>

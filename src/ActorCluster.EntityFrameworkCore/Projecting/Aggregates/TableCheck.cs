@@ -54,13 +54,13 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
         var effect = isUnnoticed ? "would stay outdated until you raise HasCodeVersion" : "would change";
         run.Add(subject, isUnnoticed ? CheckOutcome.Break : CheckOutcome.Change, _changed, $"of {rows} {effect}");
         run.Add(subject, CheckOutcome.Break, _refused, "rows cannot be stored");
-        run.Add(subject, CheckOutcome.Note, _uncompared, "rows have members that cannot be compared");
+        run.Add(subject, CheckOutcome.Note, _uncompared, "rows were not compared");
         if (_comparison.Unmigrated.Count > 0)
         {
             run.Add(subject, CheckOutcome.Note, $"a migration has yet to add or change {string.Join(", ", _comparison.Unmigrated)}");
         }
 
-        if (_changed.Count + _refused.Count == 0)
+        if (_changed.Count + _refused.Count == 0 && (_count > 0 || _uncompared.Count == 0))
         {
             run.Add(subject, CheckOutcome.Ok, $"{rows} stay as they are", _count);
         }
@@ -91,8 +91,12 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
             _changed.Add($"{each.Expected.Key}: {change}");
         }
 
-        compared.FindAll(each => each.Match == RowMatch.Uncompared).ForEach(each => _uncompared.Add(each.Expected.Key));
-        _count += added.Count + compared.Count(each => each.Match is RowMatch.Changed or RowMatch.Surplus or RowMatch.Uncompared)
+        foreach (var each in compared.Where(each => each.Match == RowMatch.Uncompared))
+        {
+            _uncompared.Add($"{each.Expected.Key}: {each.Obstacle ?? "its class is not mapped"}");
+        }
+
+        _count += added.Count + compared.Count(each => each.Match is RowMatch.Changed or RowMatch.Surplus)
             + compared.Count(each => each is { Match: RowMatch.Same, Expected.State: not null });
     }
 
@@ -102,7 +106,11 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
         try
         {
             rows.FindAll(row => row.State is not null).ForEach(row => _guard.Require(row.State!));
-            return rows.Count == 0 ? [] : await table.Database.UseAsync(db => _comparison.CompareAsync(db, rows, run.Cancellation));
+            return rows.Count == 0 ? [] : await table.Database.UseAsync(async db =>
+            {
+                var compared = await _comparison.CompareAsync(db, rows, run.Cancellation);
+                return await new LoadedComparison<T>(db).ReviewAsync(compared, run.Cancellation);
+            });
         }
         catch (Exception cause) when (RowFaults.ConcernsRow(cause, isUnknownOutage: true))
         {
