@@ -1,0 +1,139 @@
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Client.Hosting.Contracts;
+using ActorCluster.Client.Values.Serialization;
+using Xunit;
+using static ActorCluster.Tests.Client.Contracts.Orders;
+using BuildContract = ActorCluster.Client.Hosting.Contracts.Contract;
+
+namespace ActorCluster.Tests.Client.Contracts;
+
+public sealed class ContractRulesTests
+{
+    private static readonly HashSet<string> NothingDeclared = [];
+
+    private enum Moved { Placed, Paid, Canceled = 7 }
+
+    private enum KeptName { Placed, Paid, [JsonStringEnumMemberName("Canceled")] Withdrawn }
+
+    [Theory]
+    [InlineData(typeof(int), typeof(decimal?), "")]
+    [InlineData(typeof(long), typeof(int), "x: int64 becomes int32")]
+    [InlineData(typeof(int?), typeof(int), "x: int32? becomes int32")]
+    [InlineData(typeof(decimal), typeof(double), "x: decimal becomes double")]
+    [InlineData(typeof(Guid?), typeof(string), "")]
+    [InlineData(typeof(string), typeof(Guid), "x: string becomes guid")]
+    [InlineData(typeof(int[]), typeof(ImmutableHashSet<long>), "")]
+    [InlineData(typeof(int), typeof(List<int>), "x: int32 becomes list")]
+    [InlineData(typeof(int), typeof(JsonElement), "")]
+    [InlineData(typeof(Box<int>), typeof(Converted), "")]
+    [InlineData(typeof(Status), typeof(Moved), "x: Canceled was 2, is 7")]
+    [InlineData(typeof(Status), typeof(KeptName), "")]
+    [InlineData(typeof(IReadOnlySet<Status?>), typeof(List<Inserted.Status?>), "x[]: 2 was Canceled, is Shipped")]
+    [InlineData(typeof(Dictionary<int, Status>), typeof(ReadOnlyDictionary<string, Reused.Status>), "x[]: 2 was Canceled, is Shipped")]
+    [InlineData(typeof(Dictionary<Status, int>), typeof(Dictionary<Inserted.Status, int>), "")]
+    [InlineData(typeof(Dictionary<Status, int>), typeof(Dictionary<Reused.Status, int>), "x{}: Canceled goes, Shipped comes")]
+    [InlineData(typeof(ByName<Status>), typeof(ByName<Inserted.Status>), "")]
+    [InlineData(typeof(Box<Status>), typeof(ByName<Status>), "")]
+    [InlineData(typeof(Box<Status>), typeof(ByName<Inserted.Status>), "x.value: 2 was Canceled, is Shipped")]
+    [InlineData(typeof(Tree<int>), typeof(Tree<bool>), "x.value: int32 becomes boolean")]
+    [InlineData(typeof(Box<int>), typeof(Demanding), "x.note: is new and required")]
+    [InlineData(typeof(Box<int>), typeof(Computing), "")]
+    [InlineData(typeof(Computing), typeof(Tree<int>), "")]
+    [InlineData(typeof(Payment), typeof(Tender), "x: card goes, credit comes")]
+    public void A_type_replaces_another(Type before, Type after, string intent) =>
+        Assert.Equal(intent, IntentsOf(ContractOf(after), ContractHistory.Empty.After(ContractOf(before), NothingDeclared)));
+
+    [Fact]
+    public void An_enum_that_the_options_store_by_name_may_shift()
+    {
+        var values = ValueSerializer.For(new() { Converters = { new JsonStringEnumConverter() } });
+        var history = ContractHistory.Empty.After(ContractOf(typeof(Status), values), NothingDeclared);
+
+        Assert.Equal("", IntentsOf(ContractOf(typeof(Inserted.Status), values), history));
+        Assert.Equal("x: Canceled goes, Withdrawn comes", IntentsOf(ContractOf(typeof(RenamedValue.Status), values), history));
+    }
+
+    [Fact]
+    public void A_recorded_history_stays_readable()
+    {
+        const string Recorded =
+            "H4sIAAAAAAACA5VOsQ6CQAz9l87EHCinx2ZAFw0hDi6EoRwdIAcYOIwJ8d+9wqCrHZr3+l7bN8MVRwvRDLe+tyODF7dL3VUQQV82pC14kOGwqpsnmol+LNRN"
+            + "rTPcebw4BEQ5ZAY1VVB44C8U64UETGLsNBlW31wepNjyal44fNSaHtaJzqjUScZir7bB7pxIX6pDmITCV3wpndqShjXwN9N/vz/ufqYN/QAAAA==";
+        var history = ContractHistory.Decode(Recorded);
+
+        Assert.True(history.HasAccepted(ContractOf(typeof(Box<Status>))));
+        Assert.Equal("x.value: 2 was Canceled, is Shipped", IntentsOf(ContractOf(typeof(Box<Reused.Status>)), history));
+    }
+
+    /// <summary>The model is the list of all deployed enums.</summary>
+    [Fact]
+    public void No_accepted_build_gives_a_stored_number_another_name()
+    {
+        foreach (var seed in Tier.Seeds(1, Tier.Pick(20, 500)))
+        {
+            var random = new Random(seed);
+            var history = ContractHistory.Empty;
+            List<string[]> deployed = [];
+            for (var step = 0; step < 20; step++)
+            {
+                string[] names = [.. Enumerable.Range(0, random.Next(1, 6)).Select(at => random.Next(6) == 0 ? $"B{at}" : $"A{at}")];
+                var values = names.Index().ToDictionary(each => $"{each.Index}", each => new[] { each.Item });
+                var build = new BuildContract(new() { ["x"] = new(Shape.Enum) { Values = values } }, []);
+                var isSafe = deployed.TrueForAll(old => old.Zip(names).All(pair => pair.First == pair.Second));
+                Assert.True(isSafe == (IntentsOf(build, history) == ""), $"seed {seed}, step {step}");
+                if (isSafe)
+                {
+                    deployed.Add(names);
+                    history = ContractHistory.Decode(history.After(build, NothingDeclared).Encode());
+                    Assert.Same(history, history.After(build, NothingDeclared));
+                }
+            }
+        }
+    }
+
+    private static BuildContract ContractOf(Type type, ValueSerializer? values = null) =>
+        new(new() { ["x"] = Shapes.Of(type, values ?? ValueSerializer.Default) }, []);
+
+    private static string IntentsOf(BuildContract build, ContractHistory history) =>
+        string.Join("; ", ContractRules.ChangesOf(build, history).Select(change => change.Intent));
+
+    private sealed record Box<T>(T Value);
+
+    private sealed record ByName<T>([property: JsonConverter(typeof(JsonStringEnumConverter))] T Value);
+
+    private sealed record Tree<T>(T Value, List<Tree<T>> Children);
+
+    private sealed record Demanding(int Value)
+    {
+        public required string Note { get; init; }
+    }
+
+    private sealed record Computing(int Value)
+    {
+        public int Twice => 2 * Value;
+    }
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private record Payment;
+
+    private sealed record Card : Payment;
+
+    [JsonDerivedType(typeof(Credit), "credit")]
+    private record Tender;
+
+    private sealed record Credit : Tender;
+
+    [JsonConverter(typeof(OwnConverter))]
+    private sealed record Converted(string Text);
+
+    private sealed class OwnConverter : JsonConverter<Converted>
+    {
+        public override Converted Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => new(reader.GetString()!);
+
+        public override void Write(Utf8JsonWriter writer, Converted value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.Text);
+    }
+}
