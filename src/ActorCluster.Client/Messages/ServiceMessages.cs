@@ -60,7 +60,11 @@ internal sealed record ServiceAccepted(string Service);
 /// <summary>What a space remembers of a service's builds.</summary>
 /// <param name="Version">0 if nothing is recorded. A request names the stored version plus one.</param>
 /// <param name="History">Only the service's instances read it. Empty if nothing is recorded.</param>
-internal sealed record StoredContract(long Version, string History);
+internal sealed record StoredContract(long Version, string History)
+{
+    /// <summary>The default space's contracts, for a user who has permissions only in named spaces.</summary>
+    public const string PathForStrangers = "/v1/contracts";
+}
 
 /// <summary>What a service's worker says of itself when it connects.</summary>
 /// <param name="Claim">Applies to all its workflows, activities and entities.</param>

@@ -105,7 +105,7 @@ public sealed class RolloutTests : IAsyncLifetime
         Assert.Equal((ErrorCodes.PermissionDenied, ErrorCodes.Conflict), (denial.Code, stale.Code));
 
         static Task RecordAsync(ClusterCalls calls, long version) => calls.SendAsync(
-            new ApiRequest(HttpMethod.Put, "/v1/services/other/contract", Json.Of(new StoredContract(version, "h"))),
+            new ApiRequest(HttpMethod.Put, "/v1/contracts/other", Json.Of(new StoredContract(version, "h"))),
             Repetition.OnlyIfNotDone, default);
     }
 

@@ -216,6 +216,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new ClaimNames("s", [new(NameKind.Group, "t", "g")], []))),
         new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000))),
         new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000) { CoversCanceled = true })),
+        new(Data, Of(new RecordContract(new("s", Version: 1, "history", "user")))),
         new(Nothing, Of(new ReleaseNames("s"))),
         new(Nothing, Of(new RetireService(new("default", "s")))),
         new(Data, SpaceKinds.ToWire(new PutForward(Rule))),

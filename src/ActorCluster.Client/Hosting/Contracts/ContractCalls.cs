@@ -17,7 +17,7 @@ internal sealed class ContractCalls(ClusterCalls cluster, ServiceIdentity identi
         foreach (var service in identity.Lineage)
         {
             // While a node of release 0.10 is a member, nothing is recorded.
-            var response = await _calls.FindAsync(PathOf(service), cancellation).ConfigureAwait(false);
+            var response = await SendAsync(service, path => _calls.FindAsync(path, cancellation)).ConfigureAwait(false);
             if (response?.Read<StoredContract>() is { Version: > 0 } stored)
             {
                 return (service == identity.Name ? stored.Version : 0, ContractHistory.Decode(stored.History));
@@ -27,21 +27,23 @@ internal sealed class ContractCalls(ClusterCalls cluster, ServiceIdentity identi
         return (0, ContractHistory.Empty);
     }
 
-    /// <returns>False if another instance has recorded its contract since the read.</returns>
-    public async Task<bool> TryWriteAsync(long readVersion, ContractHistory history, CancellationToken cancellation)
+    /// <summary>The version makes a repeat harmless, so the request is repeated as a read is.</summary>
+    /// <exception cref="ActorClusterException">It is a conflict if another instance has recorded its contract since the read.</exception>
+    public Task WriteAsync(long readVersion, ContractHistory history, CancellationToken cancellation)
     {
-        var request = new ApiRequest(HttpMethod.Put, PathOf(identity.Name), Json.Of(new StoredContract(readVersion + 1, history.Encode())));
-        try
-        {
-            // The version makes a repeat harmless, so it is repeated as a read is.
-            await _calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
-            return true;
-        }
-        catch (ActorClusterException overtaken) when (overtaken.Code == ErrorCodes.Conflict)
-        {
-            return false;
-        }
+        var body = Json.Of(new StoredContract(readVersion + 1, history.Encode()));
+        return SendAsync(identity.Name, path => _calls.SendAsync(new(HttpMethod.Put, path, body), Repetition.Read, cancellation));
     }
 
-    private static string PathOf(string service) => $"{ServiceList.Path}/{service}/contract";
+    private async Task<T> SendAsync<T>(string service, Func<string, Task<T>> send)
+    {
+        try
+        {
+            return await send($"{ServiceList.Path}/{service}/contract").ConfigureAwait(false);
+        }
+        catch (ActorClusterException stranger) when (stranger.Code == ErrorCodes.PermissionDenied && _calls.OwnSpace is null)
+        {
+            return await send($"{StoredContract.PathForStrangers}/{service}").ConfigureAwait(false);
+        }
+    }
 }

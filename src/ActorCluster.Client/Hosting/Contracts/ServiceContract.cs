@@ -20,6 +20,7 @@ namespace ActorCluster.Client.Hosting.Contracts;
 internal sealed class ServiceContract : IHostedWork
 {
     private const string Subject = "contract";
+    private const int MaxAttempts = 3;
 
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(2);
@@ -52,6 +53,9 @@ internal sealed class ServiceContract : IHostedWork
     public ClaimOrder ClaimOrder => ClaimOrder.RecordsBuild;
 
     public IEnumerable<WorkPart> Unaccepted => _isCompared && _refusal is null ? [] : [Part];
+
+    /// <summary>That can also happen after the start, if another build has recorded its contract first.</summary>
+    public bool IsRefused => _refusal is not null;
 
     /// <summary>Nodes of the previous release refuse a report with a kind of part that they do not know.</summary>
     private WorkPart Part => new(PartKind.Worker, Subject, _refusal is { } text ? new(ProblemCause.Setup, text) : _failure ?? NotCompared);
@@ -179,15 +183,22 @@ internal sealed class ServiceContract : IHostedWork
 
     private async Task RecordAsync(CancellationToken cancellation)
     {
-        while (!_isSettled)
+        for (var attempt = 1; !_isSettled; attempt++)
         {
             var (version, history) = await CompareAsync(_briefCalls!, cancellation).ConfigureAwait(false);
             var next = history.After(await _build.Value.ConfigureAwait(false), _identity.Options.Changes);
-            var isCurrent = version > 0 && ReferenceEquals(next, history);
-            if (_isSettled || isCurrent
-                || await new ContractCalls(_briefCalls!, _identity).TryWriteAsync(version, next, cancellation).ConfigureAwait(false))
+            try
             {
+                if (!_isSettled && (version == 0 || !ReferenceEquals(next, history)))
+                {
+                    await new ContractCalls(_briefCalls!, _identity).WriteAsync(version, next, cancellation).ConfigureAwait(false);
+                }
+
                 _isSettled = true;
+            }
+            catch (ActorClusterException overtaken) when (overtaken.Code == ErrorCodes.Conflict && attempt < MaxAttempts)
+            {
+                // Another instance has started at the same time, perhaps with another build.
             }
         }
     }

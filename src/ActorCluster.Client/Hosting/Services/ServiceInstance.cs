@@ -25,13 +25,13 @@ internal sealed class ServiceInstance(
     private static readonly WorkProblem Waiting = new(ProblemCause.Cluster, "the cluster has not accepted it yet");
 
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
+    private readonly ServiceContract? _contract = work.OfType<ServiceContract>().SingleOrDefault();
     private volatile bool _isAccepted = !identity.Defaults.WaitsForAcceptance;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc cref="ServiceContract.StartAsync"/>
-    public Task StartAsync(CancellationToken cancellationToken) =>
-        work.OfType<ServiceContract>().SingleOrDefault()?.StartAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) => _contract?.StartAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <exception cref="InvalidOperationException">Another service owns one of this service's names, or the format is held.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
@@ -83,7 +83,8 @@ internal sealed class ServiceInstance(
             return new(failure, reporter.Stage == InstanceStage.Starting ? "the instance is starting" : "the instance is stopping");
         }
 
-        if (!_isAccepted && await FindUnacceptedAsync(cancellationToken).ConfigureAwait(false) is [_, ..] unaccepted)
+        var isProven = _isAccepted && _contract is not { IsRefused: true };
+        if (!isProven && await FindUnacceptedAsync(cancellationToken).ConfigureAwait(false) is [_, ..] unaccepted)
         {
             return WorkPart.HealthOf(unaccepted.Select(part => part with { Problem = part.Problem ?? Waiting }), failure);
         }

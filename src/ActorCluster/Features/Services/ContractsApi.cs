@@ -11,8 +11,8 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Services;
 
 /// <summary>
-/// Keeps the contracts of one space's services. That takes only a login, because a service that serves named spaces may lack every
-/// permission in the default one. Such a user can replace only a contract that it has recorded itself.
+/// Keeps the contracts of one space's services, for any user of that space. A service that serves only named spaces has its client in the
+/// default one, where it may lack every permission. It has routes of its own, and can replace only a contract that its user has recorded.
 /// </summary>
 internal sealed class ContractsApi(string space, ServiceLog log)
 {
@@ -23,6 +23,22 @@ internal sealed class ContractsApi(string space, ServiceLog log)
             new("getContract", "Shows what a service has recorded of its builds", typeof(StoredContract)));
         web.Strict("PUT", Path, api => api.RecordAsync, AnyUser, Audited.No,
             new("recordContract", "Stores the next version of a service's contract", typeof(ServiceAccepted), typeof(StoredContract)));
+    }
+
+    public static void DeclareForStrangers(HttpRoutes<ContractsApi> web)
+    {
+        const string Path = StoredContract.PathForStrangers + "/{service}";
+        var hasNoOwnSpace = Request((caller, _) =>
+        {
+            if (caller.DefaultSpace != Space.Default)
+            {
+                caller.RequireNoStranger();
+            }
+        });
+        web.Strict("GET", Path, api => api.ShowAsync, hasNoOwnSpace, Audited.No,
+            new("getSharedContract", "Shows the contract of a service that serves only named spaces", typeof(StoredContract)));
+        web.Strict("PUT", Path, api => api.RecordAsync, hasNoOwnSpace, Audited.No,
+            new("recordSharedContract", "Stores that service's next contract", typeof(ServiceAccepted), typeof(StoredContract)));
     }
 
     private Task<RecordedContract> ReadAsync(HttpContext context) =>

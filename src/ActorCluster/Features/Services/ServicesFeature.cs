@@ -39,6 +39,7 @@ internal sealed class ServicesFeature : ServedFeature
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
         ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(SpaceOf(replica), replica.ServiceLog)));
+        ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(Space.Default, root.ServiceLog)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }
