@@ -98,6 +98,10 @@ public sealed class HttpTests
         ("PUT /v1/services/b/instances/i", $$"""{"stage": "running", {{Report}}}""", null),
         ("GET /v1/services", null, null),
         ("PUT /v1/services/b/instances/i", $$"""{"stage": "stopped", {{Report}}}""", null),
+        ("PUT /v1/services/b/contract", """{"version": 1, "history": "h"}""", null),
+        ("GET /v1/services/b/contract", null, null),
+        ("PUT /v1/contracts/b", """{"version": 2, "history": "i"}""", null),
+        ("GET /v1/contracts/b", null, null),
         ("DELETE /v1/services/b?reason=c", null, null),
     ];
 
