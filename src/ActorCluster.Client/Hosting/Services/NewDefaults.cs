@@ -82,6 +82,12 @@ internal sealed record NewDefaults(ReleaseDefaults Release)
     /// <summary>An instance is unready until the cluster has accepted its contract, its consumers and its worker.</summary>
     public bool WaitsForAcceptance => Release >= ReleaseDefaults.V0_11;
 
+    /// <summary>A decision first runs on the cached state, and its commit confirms that.</summary>
+    public bool DecidesWithoutRead => Release >= ReleaseDefaults.V0_11;
+
+    /// <summary>A workflow's code goes on with a decision's result before the commit. That turn counts only with the commit.</summary>
+    public bool RunsTurnAfterDecisionEarly => Release >= ReleaseDefaults.V0_11;
+
     /// <summary>A test's fault mode also runs decisions twice.</summary>
     public bool RepeatsDecisionsInFaultMode => Release >= ReleaseDefaults.V0_11;
 

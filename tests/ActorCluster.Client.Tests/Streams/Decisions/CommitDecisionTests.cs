@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams.Commands;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Decisions;
@@ -143,19 +144,19 @@ public sealed class CommitDecisionTests : ProductHost
     }
 
     [Fact]
-    public async Task A_commit_that_hangs_in_its_turn_does_not_hold_up_the_stream()
+    public async Task A_commit_that_has_lost_ends_its_turn_when_it_returns()
     {
         var runs = 0;
 
         await Cluster.CommitAsync(async commit =>
         {
             await commit.UpdateAsync("cup", Product.Add(100));
-
-            // The second run has the turn, and awaits an update that needs it.
-            await (++runs <= 2 ? Products.UpdateAsync("cup", $"quick-{runs}", Product.Add(1)) : Task.CompletedTask);
+            await (++runs == 1 ? AddElsewhereAsync(("cup", 1)) : Task.CompletedTask);
         });
 
-        Assert.Equal((3, 102), (runs, await LeftAsync("cup")));
+        var calls = ((ActorClusterClient)Cluster).Calls.Pinned();
+        Assert.Equal(2, runs);
+        Assert.False(StreamQueues.Of(calls).IsBusy([new(calls.Space, "products", "cup")]));
     }
 
     [Fact]
