@@ -1,6 +1,6 @@
 using System.Reflection;
 using ActorCluster.Client.Hosting.Contracts;
-using ActorCluster.Client.Legacy.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Values;
@@ -50,7 +50,7 @@ internal sealed class TaskContracts(IServiceProvider host, ContractBuilder contr
             }
         }
 
-        AddSignals(programs.OfType<Assembly>());
+        AddSignals(programs);
     }
 
     private void Serve(string kind, IEnumerable<string> names) =>
@@ -79,10 +79,10 @@ internal sealed class TaskContracts(IServiceProvider host, ContractBuilder contr
         new(Shape.Object) { Parts = new() { [":input"] = ShapeOf(input), [":result"] = ShapeOf(result) } });
 
     /// <summary>A signal is declared by a static field. A name that two workflows use with different values has no shape.</summary>
-    private void AddSignals(IEnumerable<Assembly> programs)
+    private void AddSignals(IEnumerable<Assembly?> programs)
     {
         var declared =
-            from type in programs.SelectMany(EventClasses.TypesOf)
+            from type in programs.SelectMany(TypeHierarchy.LoadableTypes)
             where !type.ContainsGenericParameters
             from field in type.GetFields((TypeFields.Declared & ~BindingFlags.Instance) | BindingFlags.Static)
             where IsSignal(field)

@@ -1,5 +1,6 @@
 using System.Reflection;
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Topics.Declarations;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Client.Hosting.Services;
@@ -13,7 +14,7 @@ internal static class ForgottenHandlers
     public static void Warn(Assembly? program, IEnumerable<ConsumerDefinition> consumers, ILogger log)
     {
         HashSet<Type> registered = [.. consumers.Select(each => each.Handler)];
-        foreach (var handler in ClassesOf(program).Where(IsHandler).Where(each => !registered.Any(each.IsAssignableFrom)))
+        foreach (var handler in program.LoadableTypes().Where(IsHandler).Where(each => !registered.Any(each.IsAssignableFrom)))
         {
             log.LogWarning(
                 "Handler {Handler} gets no events, because no consumer runs it. Register it with AddConsumer<{Class}>(\"group\")",
@@ -23,16 +24,4 @@ internal static class ForgottenHandlers
 
     private static bool IsHandler(Type type) => type is { IsClass: true, IsAbstract: false, ContainsGenericParameters: false }
         && type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ITopicHandler<>));
-
-    private static IEnumerable<Type> ClassesOf(Assembly? program)
-    {
-        try
-        {
-            return program?.GetTypes() ?? [];
-        }
-        catch (ReflectionTypeLoadException partly)
-        {
-            return partly.Types.OfType<Type>(); // A class that cannot be loaded cannot be registered either.
-        }
-    }
 }

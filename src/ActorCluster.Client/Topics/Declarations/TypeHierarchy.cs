@@ -1,7 +1,21 @@
+using System.Reflection;
+
 namespace ActorCluster.Client.Topics.Declarations;
 
 internal static class TypeHierarchy
 {
+    public static IEnumerable<Type> LoadableTypes(this Assembly? program)
+    {
+        try
+        {
+            return program?.GetTypes() ?? [];
+        }
+        catch (ReflectionTypeLoadException partly)
+        {
+            return partly.Types.OfType<Type>(); // A class that cannot be loaded cannot be used either.
+        }
+    }
+
     /// <summary>A type, and then its base classes from the nearest.</summary>
     public static IEnumerable<Type> WithBaseClasses(this Type type)
     {

@@ -57,9 +57,7 @@ internal sealed class ResendingStore(IObjectStore store, TimeSpan handoverTimeou
         finally
         {
             await answered.CancelAsync();
-
-            // The other requests end by that cancellation, and their results no longer matter.
-            _ = Task.WhenAll(requests).ContinueWith(all => all.Exception, TaskScheduler.Default);
+            requests.FindAll(request => !request.IsCompleted).ForEach(request => request.Observe("an overtaken request to the archive"));
         }
     }
 }
