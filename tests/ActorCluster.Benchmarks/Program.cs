@@ -2,8 +2,8 @@ using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Archive;
 using ActorCluster.Benchmarks.Commands;
+using ActorCluster.Benchmarks.Comparing;
 using ActorCluster.Benchmarks.Events;
-using ActorCluster.Benchmarks.Orders;
 using ActorCluster.Benchmarks.Overload;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
@@ -18,10 +18,11 @@ if (Environment.GetEnvironmentVariable("ACTORCLUSTER_BENCH_PROGRAM") is { Length
 
 var commands = new RootCommand("Measures ActorCluster.")
 {
+    CompareCommand.Create(),
+    ShopComparisons.CreatePeer(),
     LoadCommand.Create(),
     EventsCommand.Create(),
     HandlersCommand.Create(),
-    OrdersCommand.Create(),
     CommandsCommand.Create(),
     StreamsCommand.Create(),
     TablesCommand.Create(),
@@ -29,7 +30,6 @@ var commands = new RootCommand("Measures ActorCluster.")
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),
-    ClientCommand.Create(),
     SimulateCommand.Create(),
     FailoverCommand.Create(),
     RegistersCommand.Create(),

@@ -3,27 +3,36 @@ using System.Diagnostics;
 namespace ActorCluster.TemplateShop;
 
 /// <summary>Places numbered orders in one shop. An order counts when a query finds its row paid.</summary>
-internal sealed class OrderLoad(IShop shop, int ordersPerBurst) : IOrderLoad
+internal sealed class OrderLoad(IShop shop) : IShopLoad
 {
+    private const int Callers = 64;
+    private const int OrdersPerBurst = 2000;
+    private const int SteadyOrdersPerSecond = 100;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan RowTimeout = TimeSpan.FromMinutes(2);
 
     public int Placed { get; private set; }
 
-    public async Task<double> MeasureAsync(int callers, double seconds)
+    public async Task<Sample> MeasureAsync(ShopWork work, double seconds)
     {
-        var before = Placed;
-        var clock = Stopwatch.StartNew();
-        do
+        switch (work)
         {
-            await (callers == 1 ? PlaceOneAsync() : PlaceBurstAsync(callers));
+            case ShopWork.OrderBursts:
+                var bursts = await Sample.OfCallersAsync(callers: 1, seconds, _ => PlaceBurstAsync());
+                return new(bursts.Count * OrdersPerBurst, bursts.Seconds);
+            case ShopWork.SingleOrders:
+                return await Sample.OfCallersAsync(callers: 1, seconds, _ => PlaceOneAsync(Placed++));
+            case ShopWork.SteadyOrders:
+                var clock = Stopwatch.StartNew();
+                var orders = await Task.Factory.StartNew(() => BeginSteadily(seconds), TaskCreationOptions.LongRunning);
+                return Sample.Of(await Task.WhenAll(orders), clock.Elapsed);
+            default:
+                throw new ArgumentOutOfRangeException(nameof(work), work, "a shop takes only orders");
         }
-        while (clock.Elapsed.TotalSeconds < seconds);
-
-        return (Placed - before) / clock.Elapsed.TotalSeconds;
     }
 
-    public async Task<int> VerifyAsync()
+    public async Task<long> VerifyAsync()
     {
         var rows = await shop.ReadAllAsync();
         if (rows.Count != Placed || shop.Bank.Charges.Count != Placed)
@@ -49,9 +58,29 @@ internal sealed class OrderLoad(IShop shop, int ordersPerBurst) : IOrderLoad
 
     private static OrderPlaced EventOf(int number) => new($"item {number % 97}", (uint)(1 + (number % 1000)));
 
-    private async Task PlaceOneAsync()
+    /// <summary>Runs on a thread of its own, so that a busy thread pool adds to the latencies instead of delaying the orders.</summary>
+    private List<Task<TimeSpan>> BeginSteadily(double seconds)
     {
-        var number = Placed++;
+        List<Task<TimeSpan>> orders = [];
+        var clock = Stopwatch.StartNew();
+        while (orders.Count < seconds * SteadyOrdersPerSecond)
+        {
+            var early = TimeSpan.FromSeconds((double)orders.Count / SteadyOrdersPerSecond) - clock.Elapsed;
+            Thread.Sleep(early > TimeSpan.Zero ? early : TimeSpan.Zero);
+            var number = Placed++;
+            var began = clock.Elapsed;
+            orders.Add(Task.Run(async () =>
+            {
+                await PlaceOneAsync(number);
+                return clock.Elapsed - began;
+            }));
+        }
+
+        return orders;
+    }
+
+    private async Task PlaceOneAsync(int number)
+    {
         await shop.PlaceAsync(IdOf(number), EventOf(number));
         var commit = shop.Commits.Next;
         while (!await ArePaidAsync(number, number))
@@ -61,12 +90,12 @@ internal sealed class OrderLoad(IShop shop, int ordersPerBurst) : IOrderLoad
         }
     }
 
-    private async Task PlaceBurstAsync(int callers)
+    private async Task PlaceBurstAsync()
     {
         var first = Placed;
-        Placed += ordersPerBurst;
+        Placed += OrdersPerBurst;
         await Parallel.ForAsync(
-            first, Placed, new ParallelOptions { MaxDegreeOfParallelism = callers },
+            first, Placed, new ParallelOptions { MaxDegreeOfParallelism = Callers },
             async (number, _) => await shop.PlaceAsync(IdOf(number), EventOf(number)));
 
         // Counting the whole burst in each poll would slow the database.

@@ -1,12 +1,8 @@
 using System.Data.Common;
 using ActorCluster.EntityFrameworkCore;
-using ActorCluster.Hosting;
 using Microsoft.Data.Sqlite;
-using Microsoft.DurableTask.Worker;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.TemplateShop;
 
@@ -18,10 +14,11 @@ internal sealed class OwnShop : IShop
 
     private OwnShop(ShopSettings settings)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        AddCluster(builder, settings.Endpoints);
-        AddService(builder.Services, settings);
+        var builder = ApplicationHost.CreateBuilder(settings.Endpoints, _folder);
+        builder.Services.AddOrders(
+            settings.Postgres ?? $"Data Source={Path.Combine(_folder.FullName, "orders.db")}", isPostgres: settings.Postgres is not null);
+        var listener = new CommitListener(Commits);
+        builder.Services.ConfigureDbContext<OrderDb>(db => db.AddInterceptors(listener));
         _host = builder.Build();
     }
 
@@ -32,6 +29,9 @@ internal sealed class OwnShop : IShop
     public static async Task<IShop> StartAsync(ShopSettings settings)
     {
         var shop = new OwnShop(settings);
+
+        // With PostgreSQL, the template leaves this to its migrations.
+        await new CreateDatabase(shop._host.Services.GetRequiredService<IServiceScopeFactory>()).StartAsync(CancellationToken.None);
         await shop._host.StartAsync();
         return shop;
     }
@@ -67,51 +67,6 @@ internal sealed class OwnShop : IShop
         _host.Dispose();
         SqliteConnection.ClearAllPools();
         _folder.Delete(recursive: true);
-    }
-
-    private void AddCluster(HostApplicationBuilder builder, string? endpoints)
-    {
-        if (endpoints is not null)
-        {
-            builder.Services.AddActorClusterClient(endpoints);
-            return;
-        }
-
-        builder.Configuration["ActorCluster:DataDirectory"] = Path.Combine(_folder.FullName, "data");
-        foreach (var address in new[] { "Client", "Http", "Remoting" })
-        {
-            builder.Configuration[$"ActorCluster:Members:n1:{address}"] = "127.0.0.1:0";
-        }
-
-        builder.Services.AddActorCluster();
-    }
-
-    private void AddService(IServiceCollection services, ShopSettings settings)
-    {
-        HandlerConcurrency.Requested = settings.Handlers;
-        services.AddOrders($"Data Source={Path.Combine(_folder.FullName, "orders.db")}");
-        if (HandlerConcurrency.Registered is null)
-        {
-            throw new InvalidOperationException($"the template has registered no consumer through {nameof(HandlerConcurrency)}");
-        }
-
-#if !BASELINE
-        services.AddSingleton(SlowBank.With(settings.BankLatency));
-#endif
-        if (settings.Charges is { } charges)
-        {
-            services.Configure<DurableTaskWorkerOptions>(worker => worker.Concurrency.MaximumConcurrentActivityWorkItems = charges);
-        }
-
-        if (settings.Postgres is { } postgres)
-        {
-            var useSqlite = services.First(service => service.ServiceType == typeof(IDbContextOptionsConfiguration<OrderDb>));
-            services.Remove(useSqlite);
-            services.ConfigureDbContext<OrderDb>(db => db.UseNpgsql(postgres));
-        }
-
-        var listener = new CommitListener(Commits);
-        services.ConfigureDbContext<OrderDb>(db => db.AddInterceptors(listener));
     }
 
     private sealed class CommitListener(CommitNotices commits) : DbTransactionInterceptor

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.TemplateShop.Stock;
 
 namespace ActorCluster.Benchmarks.Commands;
 

@@ -2,6 +2,9 @@ extern alias InProcess;
 
 using System.CommandLine;
 using ActorCluster.Benchmarks.Events;
+using ActorCluster.Benchmarks.Orders;
+using ActorCluster.TemplateShop;
+using ActorCluster.TemplateShop.Stock;
 using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
 
 namespace ActorCluster.Benchmarks.Commands;
@@ -15,8 +18,8 @@ internal static class CommandsCommand
     [
         new("Short streams, 8 callers", Callers: 8, Length: 10),
         new("Streams of 1,000 events, 8 callers", Callers: 8, Length: 1000),
-        new("Streams of 10,000 events, 8 callers", Callers: 8, Length: 10_000),
-        new("One stream, 64 callers", Callers: 64, Length: 1, IsContended: true),
+        StockShape.Long,
+        StockShape.Shared,
     ];
 
     private static readonly StockShape[] CartShapes = [new("Carts of 200 lines, 8 callers", Callers: 8, Length: CartLine.PerCart)];
@@ -89,7 +92,7 @@ internal static class CommandsCommand
         {
             "record" => OwnStockroom<TRecord>.StartAsync(),
             "class" => OwnStockroom<TClass>.StartAsync(),
-            _ => MartenStockroom<TClass>.StartAsync(server!.NewDatabase()),
+            _ => MartenStockroom<TClass>.StartAsync(Pool.For(server!.NewDatabase())),
         });
     }
 
@@ -104,7 +107,7 @@ internal static class CommandsCommand
 
         foreach (var shape in shapes)
         {
-            List<(string Name, StockRate Rate)> turns = [];
+            List<(string Name, Sample Rate)> turns = [];
             foreach (var (name, load) in Enumerable.Repeat(loads, parsed.GetValue(Rounds)).SelectMany(round => round))
             {
                 turns.Add((name, await load.MeasureAsync(shape, parsed.GetValue(Seconds))));
@@ -120,7 +123,7 @@ internal static class CommandsCommand
     }
 
     /// <summary>A ratio is the median of the rounds' ratios.</summary>
-    private static void Print(string title, ILookup<string, StockRate> turns)
+    private static void Print(string title, ILookup<string, Sample> turns)
     {
         Console.WriteLine($"{title}: commands/s with their rows, median (range)");
         foreach (var system in turns)

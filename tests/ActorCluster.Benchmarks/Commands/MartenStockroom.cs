@@ -1,3 +1,4 @@
+using ActorCluster.TemplateShop.Stock;
 using JasperFx.Events;
 using JasperFx.Events.Projections;
 using Marten;
@@ -13,7 +14,7 @@ internal sealed class MartenStockroom<T>(DocumentStore store) : IStockroom
     {
         var store = DocumentStore.For(options =>
         {
-            options.Connection($"{postgres};Pooling=true;Maximum Pool Size=32;Max Auto Prepare=64;No Reset On Close=true");
+            options.Connection(postgres);
             options.DisableNpgsqlLogging = true;
             options.Events.StreamIdentity = StreamIdentity.AsString;
             options.Events.AppendMode = EventAppendMode.Quick;

@@ -10,7 +10,6 @@ namespace ActorCluster.Benchmarks.Events;
 internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size, List<string> topics)
 {
     private const int Batch = 100;
-    private const int LargeBytes = 10_000;
     private const int EventsOfGroup = 40_000;
 
     private readonly byte[] _data = Encoding.UTF8.GetBytes($"\"{RandomNumberGenerator.GetHexString(size - 2)}\"");
@@ -28,7 +27,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         var size = new Option<int>("--size") { Description = "Bytes of an event", DefaultValueFactory = _ => 256 };
         var waiting = new Option<int>("--waiting") { Description = "Events in the backlog", DefaultValueFactory = _ => 1_000_000 };
         var only = new Option<string?>("--only") { Description = "One part" };
-        only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog", "headline", "clients");
+        only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog", "clients");
         var command = new Command("events", "Measures topics and groups")
         {
             nats, rabbit, http1, http2, kafka, seconds, size, waiting, only,
@@ -75,11 +74,6 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
 
     private async Task RunAsync(string? only, int waiting)
     {
-        if (only is "headline")
-        {
-            await RunHeadlineAsync();
-        }
-
         if (only is "clients" && Cluster is { } cluster)
         {
             await CompareClientsAsync(cluster);
@@ -126,20 +120,6 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         {
             await broker.DeleteAsync(topic);
         }
-    }
-
-    /// <summary>The figures of the script <c>compare</c>, on one cluster.</summary>
-    private async Task RunHeadlineAsync()
-    {
-        await MeasureAsync("warm-up", topic => PublishAsync(topic, 64, 1, (broker is OwnBroker ? 6 : 2) * duration));
-        await MeasureAsync($"{size} B, 64 publishers", topic => PublishAsync(topic, 64, 1, duration));
-        await MeasureAsync($"{size} B, 4 publishers of batches", topic => PublishAsync(topic, 4, Batch, duration));
-        await MeasureAsync("warm-up", DeliverAsync);
-        await MeasureAsync("publish to delivery", DeliverAsync);
-        var large = new EventsCommand(broker, duration, LargeBytes, topics);
-        await MeasureAsync("warm-up", topic => large.PublishAsync(topic, 4, Batch, duration));
-        await MeasureAsync("10 KB, 4 publishers of batches", topic => large.PublishAsync(topic, 4, Batch, duration));
-        await large.MeasurePutsAsync();
     }
 
     /// <summary>The C# client and Confluent.Kafka take turns on one cluster, so that both meet the same machine.</summary>
@@ -217,25 +197,10 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         return Percentiles(ms);
     }
 
-    /// <summary>One event at a time, with a pause in which its acknowledgement ends.</summary>
     private async Task<string> DeliverAsync(string topic)
     {
-        using var end = new CancellationTokenSource();
-        using var delivered = new SemaphoreSlim(0);
-        var consuming = broker.ConsumeAsync(topic, _ => delivered.Release(), end.Token);
-        List<double> ms = [];
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; await Task.Delay(5))
-        {
-            var began = clock.Elapsed;
-            var publishing = broker.PublishAsync(topic, _data, 1);
-            await await Task.WhenAny(delivered.WaitAsync(), consuming);
-            ms.Add((clock.Elapsed - began).TotalMilliseconds);
-            await publishing;
-        }
-
-        await end.CancelAsync();
-        await consuming.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Percentiles(ms);
+        var sample = await Deliveries.MeasureAsync(broker, topic, _data, duration);
+        return $"p50 {sample.MedianMs:F2} ms, p99 {sample.P99Ms:F1} ms";
     }
 
     private async Task<string> CatchUpAsync(string topic, int events)

@@ -45,6 +45,8 @@ internal sealed class OwnBroker : IBroker
 
     public string Endpoints => string.Join(',', _cluster!.Nodes.Select(node => node.Client));
 
+    public IReadOnlyList<int> ProcessIds => [.. _cluster!.Nodes.Select(node => node.Pid)];
+
     public double ProcessorSeconds => OfProcesses(process => process.TotalProcessorTime.TotalSeconds).Sum();
 
     public string Megabytes => string.Join(" / ", OfProcesses(process => process.WorkingSet64 / 1_000_000));

@@ -1,6 +1,5 @@
 using ActorCluster.TemplateShop;
 using JasperFx.Events;
-using JasperFx.Events.Daemon;
 using JasperFx.Events.Projections;
 using Marten;
 using Marten.Services;
@@ -17,7 +16,7 @@ namespace ActorCluster.Benchmarks.Orders;
 /// <summary>Marten with Wolverine on PostgreSQL, with their options for speed that keep every order and message durable.</summary>
 internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotices commits) : IShop
 {
-    /// <summary>The number of handlers does not limit a workflow's steps.</summary>
+    /// <summary>As many as the template has handlers.</summary>
     private const int ParallelSteps = 64;
 
     private readonly IWolverineRuntime _runtime = host.Services.GetRequiredService<IWolverineRuntime>();
@@ -26,19 +25,14 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
 
     public Bank Bank => host.Services.GetRequiredService<Bank>();
 
-    public static async Task<IShop> StartAsync(ShopSettings settings, string postgres, ProjectionLifecycle lifecycle)
+    public static async Task<IShop> StartAsync(string postgres)
     {
         var commits = new CommitNotices();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        builder.Services.AddSingleton(SlowBank.With(settings.BankLatency));
-        var marten = builder.Services.AddMarten(options => Configure(options, postgres, lifecycle, new(commits)))
+        builder.Services.AddSingleton<Bank>();
+        builder.Services.AddMarten(options => Configure(options, postgres, new(commits)))
             .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
-        if (lifecycle == ProjectionLifecycle.Async)
-        {
-            marten.AddAsyncDaemon(DaemonMode.Solo);
-        }
-
         builder.Services.AddWolverine(ExtensionDiscovery.ManualOnly, options =>
         {
             options.UseRuntimeCompilation();
@@ -46,8 +40,8 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
                 .IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PaymentSaga)).IncludeType(typeof(ChargeOrderHandler));
             options.Durability.Mode = DurabilityMode.Solo;
             options.Policies.AutoApplyTransactions();
-            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(settings.Handlers ?? ParallelSteps);
-            options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(settings.Charges ?? ParallelSteps);
+            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
+            options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
             options.LocalQueueFor<OrderCharged>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
         });
         var host = builder.Build();
@@ -78,23 +72,19 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
         await table.DisposeAsync();
     }
 
-    private static void Configure(StoreOptions options, string postgres, ProjectionLifecycle lifecycle, CommitListener listener)
+    private static void Configure(StoreOptions options, string postgres, CommitListener listener)
     {
         options.Connection(postgres);
         options.DisableNpgsqlLogging = true;
         options.Events.StreamIdentity = StreamIdentity.AsString;
         options.Events.AppendMode = EventAppendMode.Quick;
         options.Events.UseIdentityMapForAggregates = true;
-        options.Projections.Add(new OrderDocuments { Options = { BatchSize = 1024, CacheLimitPerTenant = 10_000 } }, lifecycle);
-        options.Projections.FastPollingTime = options.Projections.SlowPollingTime = TimeSpan.FromMilliseconds(10);
+        options.Projections.Add(new OrderDocuments(), ProjectionLifecycle.Inline);
         options.Listeners.Add(listener);
-        options.Projections.AsyncListeners.Add(listener);
     }
 
-    private sealed class CommitListener(CommitNotices commits) : DocumentSessionListenerBase, IChangeListener
+    private sealed class CommitListener(CommitNotices commits) : DocumentSessionListenerBase
     {
-        Task IChangeListener.BeforeCommitAsync(IDocumentSession session, IChangeSet commit, CancellationToken token) => Task.CompletedTask;
-
         public override Task AfterCommitAsync(IDocumentSession session, IChangeSet commit, CancellationToken token)
         {
             commits.Raise();

@@ -22,8 +22,7 @@ internal sealed class PostgresQuorum : IDisposable
     private readonly List<PostgresServer> _standbys = [];
     private string? _database;
 
-    /// <returns>The connection string of an empty database.</returns>
-    public async Task<string> StartAsync()
+    public async Task StartAsync()
     {
         _database = _primary.NewDatabase();
         _standbys.Add(_primary.StartStandby("first_copy"));
@@ -36,8 +35,10 @@ internal sealed class PostgresQuorum : IDisposable
         }
 
         RequireSynchronous();
-        return _database;
     }
+
+    /// <returns>The connection string of an empty database.</returns>
+    public string NewDatabase() => _primary.NewDatabase();
 
     /// <exception cref="InvalidOperationException">A standby is missing, or commits do not wait for the standbys.</exception>
     public void RequireSynchronous()

@@ -78,7 +78,7 @@ internal sealed class LargeTable(string name, OwnTable table, int rows)
     {
         var clock = Stopwatch.StartNew();
         var id = $"new-{++_orders}";
-        await table.PlaceAsync(id, waitsForRow: false);
+        await table.PlaceAsync(id);
         await table.Tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated);
         await table.UseAsync(db => db.Orders.AsNoTracking().SingleAsync(order => order.Id == id));
         return clock.Elapsed.TotalMilliseconds;

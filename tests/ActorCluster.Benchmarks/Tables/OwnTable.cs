@@ -1,7 +1,7 @@
-using ActorCluster.Benchmarks.Commands;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
+using ActorCluster.TemplateShop;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,19 +10,15 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Benchmarks.Tables;
 
 /// <summary>The template's aggregate and context: with an embedded node and SQLite, or with node processes and PostgreSQL.</summary>
-internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IOrderTable
+internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IAsyncDisposable
 {
     private readonly IAggregateStore<Order> _orders = host.Services.GetRequiredService<IAggregateStore<Order>>();
-    private readonly IStreamsClient _streams = host.Services.GetRequiredService<IStreamsClient>();
-
-    /// <summary>Whether a stream begins without a load, as in Marten. Otherwise an update begins it.</summary>
-    public bool Appends { get; init; }
 
     public IServiceProvider Services => host.Services;
 
     public DbProjections<OrderDb> Tables { get; } = host.Services.GetRequiredService<DbProjections<OrderDb>>();
 
-    public static async Task<OwnTable> StartAsync(string? endpoints, string? postgres, bool appends)
+    public static async Task<OwnTable> StartAsync(string? endpoints, string? postgres)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-tables-");
         var builder = ApplicationHost.CreateBuilder(endpoints, folder);
@@ -31,28 +27,12 @@ internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IOrderTable
         builder.Services.AddHostedService<CreateDatabase>().AddAggregate<Order>().AddAggregateTables<OrderDb>();
         var host = builder.Build();
         await host.StartAsync();
-        return new(folder, host) { Appends = appends };
+        return new(folder, host);
     }
 
-    public async Task PlaceAsync(string id, bool waitsForRow)
-    {
-        if (Appends)
-        {
-            await _streams.AppendAsync("orders", id, expectedVersion: 0, [new OrderPlaced("tea", 5)]);
-            await (waitsForRow ? Tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated) : Task.CompletedTask);
-            return;
-        }
-
-        var stored = await _orders.UpdateAsync(id, order => order is null ? [new OrderPlaced("tea", 5)] : []);
-        if (waitsForRow)
-        {
-            await Tables.WaitAsync(stored);
-        }
-    }
+    public Task PlaceAsync(string id) => _orders.UpdateAsync(id, order => order is null ? [new OrderPlaced("tea", 5)] : []);
 
     public Task CatchUpAsync() => Tables.WaitAsync<Order>();
-
-    public Task<long> CountAsync() => UseAsync(db => db.Orders.LongCountAsync());
 
     public async Task<T> UseAsync<T>(Func<OrderDb, Task<T>> use)
     {

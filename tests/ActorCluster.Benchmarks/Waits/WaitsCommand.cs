@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
-using ActorCluster.Benchmarks.Commands;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
+using ActorCluster.TemplateShop;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;

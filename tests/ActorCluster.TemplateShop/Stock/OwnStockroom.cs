@@ -3,12 +3,11 @@ using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Benchmarks.Commands;
+namespace ActorCluster.TemplateShop.Stock;
 
-/// <summary>Instances of an application with default settings, which share a table in SQLite.</summary>
+/// <summary>Instances of a service with the newest defaults, which share a table in SQLite.</summary>
 internal sealed class OwnStockroom<T> : IStockroom
     where T : class, IStock
 {
@@ -55,8 +54,12 @@ internal sealed class OwnStockroom<T> : IStockroom
     private IHost Build(string? endpoints)
     {
         var builder = ApplicationHost.CreateBuilder(endpoints, _folder);
+
+        // The service would warn that it does not run the template's handler, which is in the same assembly.
+        builder.Logging.AddFilter("ActorCluster.Service", LogLevel.Error);
+        builder.Services.AddActorClusterService("stock", Enum.GetValues<ReleaseDefaults>().Max());
         builder.Services.AddAggregate<T>();
-        builder.Services.AddDbContext<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
+        builder.Services.AddDbContextPool<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();
         return builder.Build();
     }

@@ -1,8 +1,7 @@
 using ActorCluster.Hosting;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Benchmarks.Commands;
+namespace ActorCluster.TemplateShop;
 
 /// <summary>The host of a measured application, with default settings.</summary>
 internal static class ApplicationHost

@@ -1,4 +1,4 @@
-namespace ActorCluster.Benchmarks.Commands;
+namespace ActorCluster.TemplateShop.Stock;
 
 /// <summary>A system that stores movements of stock, and keeps a row with each stream's sum.</summary>
 internal interface IStockroom : IAsyncDisposable
