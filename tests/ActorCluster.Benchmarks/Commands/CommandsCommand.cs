@@ -3,6 +3,7 @@ extern alias InProcess;
 using System.CommandLine;
 using ActorCluster.Benchmarks.Events;
 using ActorCluster.Benchmarks.Orders;
+using ActorCluster.Hosting;
 using ActorCluster.TemplateShop;
 using ActorCluster.TemplateShop.Stock;
 using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
@@ -13,6 +14,7 @@ namespace ActorCluster.Benchmarks.Commands;
 internal static class CommandsCommand
 {
     private const string Peer = "marten";
+    private const string Earlier = "instances-0.10";
 
     private static readonly StockShape[] Shapes =
     [
@@ -26,7 +28,8 @@ internal static class CommandsCommand
 
     private static readonly Option<string[]> Only = new("--only")
     {
-        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there",
+        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there; "
+            + $"{Earlier}: those with the defaults of that release",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => ["record", "class", Peer],
     };
@@ -39,7 +42,7 @@ internal static class CommandsCommand
 
     public static Command Create()
     {
-        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Peer);
+        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Earlier, Peer);
         var command = new Command("commands", "Measures commands on short, long and busy streams with their rows, beside Marten")
         {
             Only, Shape, Carts, Rounds, Seconds, WarmUp,
@@ -80,12 +83,13 @@ internal static class CommandsCommand
         where TRecord : class, IStock
         where TClass : class, IStock
     {
-        if (name is "nodes" or "instances")
+        if (name is "nodes" or "instances" or Earlier)
         {
             var nodes = new OwnBroker(version: null, 3);
             started.Push(nodes);
             await nodes.StartAsync();
-            return await OwnStockroom<TRecord>.StartAsync(nodes.Endpoints, instances: name == "nodes" ? 1 : 3);
+            return await OwnStockroom<TRecord>.StartAsync(
+                nodes.Endpoints, instances: name == "nodes" ? 1 : 3, name == Earlier ? ReleaseDefaults.V0_10 : null);
         }
 
         return await (name switch
@@ -132,7 +136,7 @@ internal static class CommandsCommand
             var ratios = rates.Zip(turns[Peer], (own, peer) => own / peer.PerSecond).ToList();
             var ratio = system.Key == Peer || ratios.Count == 0 ? "" : $", {Median(ratios):F2} times {Peer}";
             var slowest = $"slowest {system.Max(each => each.SlowestMs):N0} ms";
-            Console.WriteLine($"  {system.Key,-10} {Median(rates),7:N0} ({rates.Min():N0} to {rates.Max():N0}), {slowest}{ratio}");
+            Console.WriteLine($"  {system.Key,-14} {Median(rates),7:N0} ({rates.Min():N0} to {rates.Max():N0}), {slowest}{ratio}");
         }
     }
 

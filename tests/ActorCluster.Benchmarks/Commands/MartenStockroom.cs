@@ -36,6 +36,8 @@ internal sealed class MartenStockroom<T>(DocumentStore store) : IStockroom
         await session.SaveChangesAsync();
     }
 
+    public Task BeginAsync(int caller, string key) => MoveAsync(caller, key);
+
     public Task WaitForRowsAsync() => Task.CompletedTask;
 
     public async Task<long> SumAsync()

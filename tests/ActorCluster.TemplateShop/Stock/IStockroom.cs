@@ -10,6 +10,9 @@ internal interface IStockroom : IAsyncDisposable
     /// <param name="isContended">Whether other callers write the stream too.</param>
     Task MoveAsync(int caller, string key, int events = 1, bool isContended = false);
 
+    /// <summary>Decides on the first event of a stream, in a way that is also right if the stream exists.</summary>
+    Task BeginAsync(int caller, string key);
+
     Task WaitForRowsAsync();
 
     /// <summary>The sum of all rows.</summary>

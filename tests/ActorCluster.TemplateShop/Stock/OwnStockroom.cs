@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.TemplateShop.Stock;
 
-/// <summary>Instances of a service with the newest defaults, which share a table in SQLite.</summary>
+/// <summary>Instances of a service, which share a table in SQLite.</summary>
 internal sealed class OwnStockroom<T> : IStockroom
     where T : class, IStock
 {
@@ -17,12 +17,13 @@ internal sealed class OwnStockroom<T> : IStockroom
 
     /// <param name="endpoints">Null embeds a node.</param>
     /// <param name="instances">Each has its own host, client and cache.</param>
-    public static async Task<IStockroom> StartAsync(string? endpoints = null, int instances = 1)
+    /// <param name="defaults">Null for the newest.</param>
+    public static async Task<IStockroom> StartAsync(string? endpoints = null, int instances = 1, ReleaseDefaults? defaults = null)
     {
         var room = new OwnStockroom<T>();
         for (var i = 0; i < instances; i++)
         {
-            var host = room.Build(endpoints);
+            var host = room.Build(endpoints, defaults ?? Enum.GetValues<ReleaseDefaults>().Max());
             room._hosts.Add(host);
             await room.UseDbAsync(db => db.Database.EnsureCreatedAsync());
             await host.StartAsync();
@@ -34,6 +35,12 @@ internal sealed class OwnStockroom<T> : IStockroom
 
     public Task MoveAsync(int caller, string key, int events = 1, bool isContended = false) =>
         _stores[caller % _stores.Count].UpdateAsync(key, _ => Enumerable.Repeat(new Moved(1), events));
+
+#if RELEASE_0_10
+    public Task BeginAsync(int caller, string key) => MoveAsync(caller, key);
+#else
+    public Task BeginAsync(int caller, string key) => _stores[caller % _stores.Count].ExpectingNew().UpdateAsync(key, _ => [new Moved(1)]);
+#endif
 
     public Task WaitForRowsAsync() => _hosts[0].Services.GetRequiredService<DbProjections<StockDb>>().WaitAsync<T>();
 
@@ -51,13 +58,13 @@ internal sealed class OwnStockroom<T> : IStockroom
         _folder.Delete(recursive: true);
     }
 
-    private IHost Build(string? endpoints)
+    private IHost Build(string? endpoints, ReleaseDefaults defaults)
     {
         var builder = ApplicationHost.CreateBuilder(endpoints, _folder);
 
         // The service would warn that it does not run the template's handler, which is in the same assembly.
         builder.Logging.AddFilter("ActorCluster.Service", LogLevel.Error);
-        builder.Services.AddActorClusterService("stock", Enum.GetValues<ReleaseDefaults>().Max());
+        builder.Services.AddActorClusterService("stock", defaults);
         builder.Services.AddAggregate<T>();
         builder.Services.AddDbContextPool<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();

@@ -69,7 +69,11 @@ internal sealed class StockLoad(IStockroom room) : IShopLoad
         return accepted with { Seconds = clock.Elapsed.TotalSeconds };
     }
 
-    private Task BeginStreamAsync(int caller) => MoveAsync(caller, Guid.NewGuid().ToString(), events: 1, isContended: false);
+    private async Task BeginStreamAsync(int caller)
+    {
+        await room.BeginAsync(caller, Guid.NewGuid().ToString());
+        Interlocked.Increment(ref _events);
+    }
 
     private async Task MoveAsync(int caller, string key, int events, bool isContended)
     {
