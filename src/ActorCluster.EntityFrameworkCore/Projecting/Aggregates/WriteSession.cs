@@ -18,10 +18,17 @@ internal sealed class WriteSession(Database database, bool isReusable)
 {
     private const long SqliteNormal = 1;
 
-    private (AsyncServiceScope Scope, DbContext Db)? _open;
+    /// <summary>
+    /// Rows scatter over the pages of the table's indexes. With SQLite's defaults, a batch reads most of its pages from the file, and a
+    /// checkpoint copies them back at once. These values are 16 MiB and 8,000 pages. An application's own values stay.
+    /// </summary>
+    private static readonly (string Name, long Default, long Wanted)[] SqliteBuffers =
+        [("cache_size", -2000, -16_384), ("wal_autocheckpoint", 1000, 8000)];
 
-    /// <summary>The application's own <c>PRAGMA synchronous</c>, while the connection has another.</summary>
-    private long? _sqliteLevel;
+    /// <summary>The statements that give the connection the application's settings again.</summary>
+    private readonly List<string> _restoring = [];
+
+    private (AsyncServiceScope Scope, DbContext Db)? _open;
 
     /// <summary>Goes before a statement of the transaction. Readers of a synchronous standby must still find the rows there.</summary>
     public static string PrefixFor(DbContext db) => Providers.IsPostgres(db)
@@ -45,7 +52,7 @@ internal sealed class WriteSession(Database database, bool isReusable)
         }
     }
 
-    /// <summary>SQLite has the setting for each connection, and the application gets this one from the pool next.</summary>
+    /// <summary>SQLite has its settings for each connection, and the application gets this one from the pool next.</summary>
     public async Task CloseAsync()
     {
         if (_open is not var (scope, db))
@@ -53,14 +60,16 @@ internal sealed class WriteSession(Database database, bool isReusable)
             return;
         }
 
-        var level = _sqliteLevel;
+        var restoring = string.Join(';', _restoring);
         _open = null;
-        _sqliteLevel = null;
+        _restoring.Clear();
         await using (scope)
         {
-            if (level is not null)
+            if (restoring.Length > 0)
             {
-                await ExecuteAsync(db.Database.GetDbConnection(), $"PRAGMA synchronous = {level}");
+                await using var command = db.Database.GetDbConnection().CreateCommand();
+                command.CommandText = restoring;
+                await command.ExecuteNonQueryAsync();
             }
 
             await db.Database.CloseConnectionAsync();
@@ -93,10 +102,23 @@ internal sealed class WriteSession(Database database, bool isReusable)
         if (await ExecuteAsync(connection, "PRAGMA journal_mode") is "wal"
             && await ExecuteAsync(connection, "PRAGMA synchronous") is long level and > SqliteNormal)
         {
-            _sqliteLevel = level;
-            await ExecuteAsync(connection, $"PRAGMA synchronous = {SqliteNormal}");
+            await ChangeAsync(connection, "synchronous", level, SqliteNormal);
+        }
+
+        foreach (var (name, standard, wanted) in SqliteBuffers)
+        {
+            if (standard.Equals(await ExecuteAsync(connection, $"PRAGMA {name}")))
+            {
+                await ChangeAsync(connection, name, standard, wanted);
+            }
         }
 
         return db;
+    }
+
+    private Task<object?> ChangeAsync(DbConnection connection, string pragma, long from, long to)
+    {
+        _restoring.Add($"PRAGMA {pragma} = {from}");
+        return ExecuteAsync(connection, $"PRAGMA {pragma} = {to}");
     }
 }
