@@ -54,9 +54,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     {
         for (var witness = Local.LastWitness; ;)
         {
-            var witnesses = new AggregateRows<T>(db).WithHash(witness ?? "");
-            var found = await Markers.RowsIn(db).Select(row => new { Row = row, HasWitness = witnesses.Any() })
-                .ToListAsync(cancellation).ConfigureAwait(false);
+            var found = await ProgressQuery<T>.RunAsync(db, Markers, witness ?? "", cancellation).ConfigureAwait(false);
             var rows = found.ConvertAll(each => each.Row);
             var progress = TableMarkers.AddTo(ProgressOf(Markers.OwnRowIn(rows)), rows);
             if (progress.Witness is null || progress.Witness == witness)

@@ -24,20 +24,14 @@ internal sealed class TableMarkers(string table)
     private readonly string _parked = $"{table}#parked";
     private readonly string _witness = $"{table}#witness";
 
+    /// <summary>The table's own row and the markers.</summary>
+    public IReadOnlyList<string> Names => field ??= [table, _erasures, _tenant, _check, _parked, _witness];
+
     public static string HashText(long hash) => hash.ToString("x16", CultureInfo.InvariantCulture);
 
     public static long HashNumber(string hash) => long.Parse(hash, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 
-    /// <summary>The markers and the table's own row.</summary>
-    public IQueryable<ProjectionRow> RowsIn(DbContext db)
-    {
-        var own = table;
-        return db.Rows<ProjectionRow>().Where(row =>
-            row.Name == own || row.Name == _erasures || row.Name == _tenant || row.Name == _check || row.Name == _parked
-            || row.Name == _witness);
-    }
-
-    /// <summary>The table's own row among those of <see cref="RowsIn"/>, which has the shortest name.</summary>
+    /// <summary>The table's own row among those of <see cref="Names"/>, which has the shortest name.</summary>
     public ProjectionRow? OwnRowIn(List<ProjectionRow> rows) => rows.Find(row => row.Name.Length == table.Length);
 
     public static ProjectionProgress AddTo(ProjectionProgress progress, List<ProjectionRow> rows)
@@ -68,9 +62,8 @@ internal sealed class TableMarkers(string table)
     /// <summary>Call it before the table gets its first row, so that the tenant is the one whose rows it has.</summary>
     public async Task AddMissingAsync(Database database, long? tenant, CancellationToken cancellation)
     {
-        var present = await database.UseAsync(db => RowsIn(db).Select(row => row.Name).ToListAsync(cancellation)).ConfigureAwait(false);
         string[] names = tenant is null ? [_erasures, _check, _parked, _witness] : [_erasures, _check, _parked, _witness, _tenant];
-        foreach (var name in names.Except(present))
+        foreach (var name in names)
         {
             var added = new ProjectionRow { Name = name, Position = name == _tenant ? tenant!.Value : 0 };
             await database.GetOrAddAsync(rows => rows.Where(row => row.Name == name), added, cancellation).ConfigureAwait(false);
