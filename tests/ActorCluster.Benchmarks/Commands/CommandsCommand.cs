@@ -2,6 +2,10 @@ extern alias InProcess;
 
 using System.CommandLine;
 using ActorCluster.Benchmarks.Events;
+using ActorCluster.Benchmarks.Orders;
+using ActorCluster.Hosting;
+using ActorCluster.TemplateShop;
+using ActorCluster.TemplateShop.Stock;
 using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
 
 namespace ActorCluster.Benchmarks.Commands;
@@ -10,20 +14,22 @@ namespace ActorCluster.Benchmarks.Commands;
 internal static class CommandsCommand
 {
     private const string Peer = "marten";
+    private const string Earlier = "instances-0.10";
 
     private static readonly StockShape[] Shapes =
     [
         new("Short streams, 8 callers", Callers: 8, Length: 10),
         new("Streams of 1,000 events, 8 callers", Callers: 8, Length: 1000),
-        new("Streams of 10,000 events, 8 callers", Callers: 8, Length: 10_000),
-        new("One stream, 64 callers", Callers: 64, Length: 1, IsContended: true),
+        StockShape.Long,
+        StockShape.Shared,
     ];
 
     private static readonly StockShape[] CartShapes = [new("Carts of 200 lines, 8 callers", Callers: 8, Length: CartLine.PerCart)];
 
     private static readonly Option<string[]> Only = new("--only")
     {
-        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there",
+        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there; "
+            + $"{Earlier}: those with the defaults of that release",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => ["record", "class", Peer],
     };
@@ -36,7 +42,7 @@ internal static class CommandsCommand
 
     public static Command Create()
     {
-        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Peer);
+        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Earlier, Peer);
         var command = new Command("commands", "Measures commands on short, long and busy streams with their rows, beside Marten")
         {
             Only, Shape, Carts, Rounds, Seconds, WarmUp,
@@ -77,19 +83,20 @@ internal static class CommandsCommand
         where TRecord : class, IStock
         where TClass : class, IStock
     {
-        if (name is "nodes" or "instances")
+        if (name is "nodes" or "instances" or Earlier)
         {
             var nodes = new OwnBroker(version: null, 3);
             started.Push(nodes);
             await nodes.StartAsync();
-            return await OwnStockroom<TRecord>.StartAsync(nodes.Endpoints, instances: name == "nodes" ? 1 : 3);
+            return await OwnStockroom<TRecord>.StartAsync(
+                nodes.Endpoints, instances: name == "nodes" ? 1 : 3, name == Earlier ? ReleaseDefaults.V0_10 : null);
         }
 
         return await (name switch
         {
             "record" => OwnStockroom<TRecord>.StartAsync(),
             "class" => OwnStockroom<TClass>.StartAsync(),
-            _ => MartenStockroom<TClass>.StartAsync(server!.NewDatabase()),
+            _ => MartenStockroom<TClass>.StartAsync(Pool.For(server!.NewDatabase())),
         });
     }
 
@@ -104,7 +111,7 @@ internal static class CommandsCommand
 
         foreach (var shape in shapes)
         {
-            List<(string Name, StockRate Rate)> turns = [];
+            List<(string Name, Sample Rate)> turns = [];
             foreach (var (name, load) in Enumerable.Repeat(loads, parsed.GetValue(Rounds)).SelectMany(round => round))
             {
                 turns.Add((name, await load.MeasureAsync(shape, parsed.GetValue(Seconds))));
@@ -120,7 +127,7 @@ internal static class CommandsCommand
     }
 
     /// <summary>A ratio is the median of the rounds' ratios.</summary>
-    private static void Print(string title, ILookup<string, StockRate> turns)
+    private static void Print(string title, ILookup<string, Sample> turns)
     {
         Console.WriteLine($"{title}: commands/s with their rows, median (range)");
         foreach (var system in turns)
@@ -129,7 +136,7 @@ internal static class CommandsCommand
             var ratios = rates.Zip(turns[Peer], (own, peer) => own / peer.PerSecond).ToList();
             var ratio = system.Key == Peer || ratios.Count == 0 ? "" : $", {Median(ratios):F2} times {Peer}";
             var slowest = $"slowest {system.Max(each => each.SlowestMs):N0} ms";
-            Console.WriteLine($"  {system.Key,-10} {Median(rates),7:N0} ({rates.Min():N0} to {rates.Max():N0}), {slowest}{ratio}");
+            Console.WriteLine($"  {system.Key,-14} {Median(rates),7:N0} ({rates.Min():N0} to {rates.Max():N0}), {slowest}{ratio}");
         }
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.TemplateShop.Stock;
 using JasperFx.Events;
 using JasperFx.Events.Projections;
 using Marten;
@@ -13,7 +14,7 @@ internal sealed class MartenStockroom<T>(DocumentStore store) : IStockroom
     {
         var store = DocumentStore.For(options =>
         {
-            options.Connection($"{postgres};Pooling=true;Maximum Pool Size=32;Max Auto Prepare=64;No Reset On Close=true");
+            options.Connection(postgres);
             options.DisableNpgsqlLogging = true;
             options.Events.StreamIdentity = StreamIdentity.AsString;
             options.Events.AppendMode = EventAppendMode.Quick;
@@ -34,6 +35,8 @@ internal sealed class MartenStockroom<T>(DocumentStore store) : IStockroom
         stream.AppendMany(Enumerable.Repeat<object>(new Moved(1), events));
         await session.SaveChangesAsync();
     }
+
+    public Task BeginAsync(int caller, string key) => MoveAsync(caller, key);
 
     public Task WaitForRowsAsync() => Task.CompletedTask;
 

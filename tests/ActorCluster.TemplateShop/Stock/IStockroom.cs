@@ -1,4 +1,4 @@
-namespace ActorCluster.Benchmarks.Commands;
+namespace ActorCluster.TemplateShop.Stock;
 
 /// <summary>A system that stores movements of stock, and keeps a row with each stream's sum.</summary>
 internal interface IStockroom : IAsyncDisposable
@@ -9,6 +9,9 @@ internal interface IStockroom : IAsyncDisposable
     /// <param name="events">How many.</param>
     /// <param name="isContended">Whether other callers write the stream too.</param>
     Task MoveAsync(int caller, string key, int events = 1, bool isContended = false);
+
+    /// <summary>Decides on the first event of a stream, in a way that is also right if the stream exists.</summary>
+    Task BeginAsync(int caller, string key);
 
     Task WaitForRowsAsync();
 
