@@ -23,11 +23,7 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
         var lastOffset = log.Last;
         var hasFeed = !context.Earlier.OmitsErasureFeed;
         var lastTime = LastTimeIn(log);
-
-        // Each wait for a table asks for the smallest page. A snapshot for that would empty the store's write buffer.
-        return MaxStreams == 1 && log.IsRecent(log.Last)
-            ? (PageIn(context.Store), null)
-            : (new DeferredResult(context.Store, rows => (PageIn(rows), null)) { IsBrief = true }, null);
+        return (new DeferredResult(context.Store, rows => (PageIn(rows), null)) { IsBrief = true }, null);
 
         ErasedStreamsPage PageIn(IStoreReader rows) =>
             Read(rows, lastErasure) with { LastOffset = lastOffset, LastAtUnixMs = lastTime(), HasFeed = hasFeed };

@@ -33,20 +33,6 @@ public sealed class StreamErasureTests
     }
 
     [Fact]
-    public void The_smallest_page_of_erasures_needs_no_snapshot()
-    {
-        _bus.Publish("ann", "bob", "cay");
-        _bus.Do(new EraseStream("t", "ann"));
-        _bus.Do(new EraseStream("t", "bob"));
-
-        var page = Assert.IsType<ErasedStreamsPage>(new ErasedStreamsQuery("t", null, 1).Ask(_bus.State.Context).Result);
-
-        var whole = _bus.Ask<ErasedStreamsPage>(new ErasedStreamsQuery("t", null, 10));
-        Assert.Equal(whole.Streams.Take(1), page.Streams);
-        Assert.Equal(whole with { Streams = page.Streams, NextHash = whole.Streams[1].KeyHash }, page);
-    }
-
-    [Fact]
     public void An_erasure_in_an_archived_space_can_be_repeated_in_an_earlier_state()
     {
         var earlier = new EventBus();
