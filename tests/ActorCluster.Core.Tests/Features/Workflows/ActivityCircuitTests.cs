@@ -371,7 +371,7 @@ public sealed class ActivityCircuitTests
             var operations = new RandomOperations(rigs[0], seed);
             for (var step = 0; step < 1500; step++)
             {
-                var operation = operations.NextWithBreakers();
+                var operation = operations.WithDecision(operations.NextWithBreakers());
                 rigs[1].NowUnixMs = rigs[0].NowUnixMs;
                 Array.ForEach(rigs, rig => rig.Apply(operation));
                 if (step % 50 == 0)

@@ -2,6 +2,7 @@ using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 using Xunit;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
@@ -33,6 +34,30 @@ public sealed class FollowingTurnTests
         Assert.Equal(plain.History("a"), _rig.History("a"), (left, right) => left with { Tags = null } == right with { Tags = null });
         Assert.Equal((plain.Info("a")!.Status, plain.Running()), (_rig.Info("a")!.Status, _rig.Running()));
         Assert.Equal(plain.State.Applied.Index.Value - 1, _rig.State.Applied.Index.Value);
+    }
+
+    [Fact]
+    public void An_early_turn_s_decision_and_the_turn_after_it_leave_no_further_turn()
+    {
+        _rig.Turn("a", Activity(0));
+        var early = new EarlyTurn(HistoryMark.Of(WorkflowRows.Instance(_rig.State.Context.Store, "a")!), _rig.NowUnixMs, [Decision(1)]);
+        var result = new CompleteWork(_rig.Held()[0].Token, WorkKind.Activity, [Result()]);
+
+        _rig.Do(result with { NextTurn = early, TurnAfterCommit = [Activity(2)] });
+
+        Assert.Equal(WorkKind.Activity, Assert.Single(_rig.Held()).Kind);
+    }
+
+    [Fact]
+    public void The_turn_after_a_decision_keeps_the_time_that_its_code_has_seen()
+    {
+        var seen = _rig.NowUnixMs;
+        _rig.NowUnixMs += 10;
+
+        _rig.Do(Following(Decision(0), Activity(1)));
+
+        var starts = _rig.History("a").Where(each => each.Kind == WorkflowEventKind.TurnStarted);
+        Assert.Equal([seen, seen], starts.Select(each => each.AtUnixMs));
     }
 
     [Theory]

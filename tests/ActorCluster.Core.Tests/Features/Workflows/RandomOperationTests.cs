@@ -36,6 +36,33 @@ public sealed class RandomOperationTests
     public void No_order_of_operations_breaks_an_invariant_or_leaves_rows_behind() =>
         Assert.All(Tier.Seeds(1, Tier.Pick(4, 300)), seed => Run(seed, agreedAt: seed % 2 * 200));
 
+    [Fact]
+    public void A_following_turn_reads_only_the_success_of_its_commit()
+    {
+        var recorded = 0;
+        Assert.All(Tier.Seeds(1, Tier.Pick(4, 100)), seed =>
+        {
+            var rig = new WorkflowRig();
+            var operations = new RandomOperations(rig, seed);
+            for (var step = 0; step < 2000; step++)
+            {
+                var operation = operations.WithDecision(operations.NextRevised());
+                var token = operation is CompleteWork { TurnAfterCommit: not null } done ? done.Token : default(WorkToken?);
+                var id = token is null ? null : rig.Held(token.Value.Worker).Find(item => item.Token == token)?.Id;
+                var before = id is null ? 0 : rig.History(id).Count;
+                rig.Apply(operation);
+                var added = id is null ? [] : rig.History(id).Skip(before);
+                if (added.Skip(1).SkipWhile(each => each.Kind != WorkflowEventKind.TurnStarted).ToList() is [_, .. var following])
+                {
+                    Assert.Equal((WorkflowEventKind.ActivityCompleted, "7"), (following[0].Kind, following[0].Data));
+                    recorded++;
+                }
+            }
+        });
+
+        Assert.True(recorded > 0, "no following turn has counted");
+    }
+
     private static void Run(int seed, int agreedAt)
     {
         var rig = new WorkflowRig(isRevised: false);
@@ -47,7 +74,9 @@ public sealed class RandomOperationTests
                 rig.Agree();
             }
 
-            rig.Apply(step < agreedAt ? operations.Next() : seed % 4 < 2 ? operations.NextRevised() : operations.NextWithFlowControl());
+            rig.Apply(step < agreedAt
+                ? operations.Next()
+                : operations.WithDecision(seed % 4 < 2 ? operations.NextRevised() : operations.NextWithFlowControl()));
             if (step % 500 == 499)
             {
                 rig.Restart();

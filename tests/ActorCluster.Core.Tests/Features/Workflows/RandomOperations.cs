@@ -1,3 +1,5 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Circuits;
@@ -86,6 +88,34 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         static WorkflowEvent WithFallback(WorkflowEvent action) => action.Kind == Kind.ActivityScheduled
             ? action with { Tags = new Dictionary<string, string>(action.Tags?.ToDictionary() ?? []) { [WorkflowTags.Fallback] = "true" } }
             : action;
+    }
+
+    /// <summary>Log format 11: a turn sometimes has the turn after it, and then mostly a decision on a cached state.</summary>
+    public WorkflowOperation WithDecision(WorkflowOperation operation)
+    {
+        if (operation is not CompleteWork done || (done.Kind != WorkKind.Turn && done.NextTurn is null) || _rng.Between(0, 1) == 0)
+        {
+            return operation;
+        }
+
+        var item = _seen.Find(each => each.Token == done.Token)!;
+        var task = (done.NextTurn is null ? item.Past! : rig.History(item.Id)).Count(each => each.IsAction);
+        var actions = _rng.Between(0, 7) == 0 ? done.NextTurn?.Response ?? done.Events : [AnyDecision(task)];
+        done = done.NextTurn is { } early ? done with { NextTurn = early with { Response = actions } } : done with { Events = actions };
+        var following = Enumerable.Range(task + 1, _rng.Between(0, 3)).Select(next => Revise(ActionOf(item.Id, next)));
+        return done with { TurnAfterCommit = [.. following] };
+    }
+
+    private WorkflowEvent AnyDecision(int task)
+    {
+        var keys = rig.State.Context.Get<EventStore>().TopicOf("s").Keys;
+        var version = Math.Max(0, keys.VersionOf("k") - (_rng.Between(0, 7) == 0 ? 1 : 0));
+        var offset = keys.OffsetOf("k", version) + (_rng.Between(0, 7) == 0 ? 1 : 0);
+        var append = new Publish("s", [new NewEvent("paid", "k", "1"u8.ToArray())]) { ExpectedVersions = [new("k", version)] };
+        return Tagged(task, WorkflowNames.Commit, WorkflowTags.CommitResult, "7") with
+        {
+            Commit = new([], [], [], [append]) { StreamConditions = [new RequireStreamVersion("s", "k", version) { LastOffset = offset }] },
+        };
     }
 
     private LimitSettings AnyLimit() => new(
