@@ -2,8 +2,14 @@ using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
+using ActorCluster.Workflows.Worker;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker.Grpc;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
+using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
@@ -40,6 +46,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
         });
     }
 
+    /// <summary>The first instance's turn may be too late to count anyway.</summary>
     [Fact]
     public async Task Nothing_follows_from_the_result_of_a_commit_that_has_lost_its_race()
     {
@@ -56,9 +63,14 @@ public sealed class FollowingTurnTests : ServiceDeployments
             }),
             ReleaseDefaults.V0_11);
 
-        await EndAsync(await StartAsync());
+        foreach (var id in new[] { "a", "b", "c" })
+        {
+            _decisions = 0;
+            await StartAsync(id);
+            await Clock.SettleAsync();
+        }
 
-        Assert.Equal("11", Steps);
+        Assert.Equal("11, 22, 33", Steps);
     }
 
     [Fact]
@@ -105,15 +117,48 @@ public sealed class FollowingTurnTests : ServiceDeployments
     }
 
     [Fact]
-    public async Task A_step_does_not_decide_on_the_cached_state_of_a_deleted_topic()
+    public async Task Code_that_ends_after_a_decision_withdraws_its_open_wait_for_a_state()
     {
-        await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", FillAsync), ReleaseDefaults.V0_11);
-        await EndAsync(await StartAsync("first"));
-        await Cluster.Streams.Of<Shelf>().LoadAsync("cups");
-        await Cluster.Topics.DeleteAsync("shelves");
-        await FillElsewhereAsync();
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", async context =>
+            {
+                var wait = context.WaitUntilAsync<Shelf>("tea", shelf => shelf is not null);
+                await Task.WhenAny(wait, context.CallActivityAsync("step", "a"));
+                return await FillAsync(context);
+            }),
+            ReleaseDefaults.V0_11);
 
-        Assert.Equal("11", (await EndAsync(await StartAsync())).SerializedOutput);
+        foreach (var id in new[] { "1", "2", "3" })
+        {
+            await StartAsync(id);
+            await Clock.SettleAsync();
+            Assert.Equal(id, (await Client.GetInstanceAsync(id, getInputsAndOutputs: true))!.SerializedOutput);
+        }
+    }
+
+    /// <summary>The run on the first result is too slow, and responds only after the code has got the second result.</summary>
+    [Fact]
+    public async Task A_turn_that_is_sent_again_does_not_take_the_run_on_its_first_result()
+    {
+        using var hasSecondResult = new ManualResetEventSlim();
+        using var hasResponded = new ManualResetEventSlim();
+        await DeployServiceAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", async context =>
+            {
+                var result = await context.UpdateAsync<Shelf, int>("cups", _ => [new Filled(1)], _ => ++_decisions);
+                if (result > 1)
+                {
+                    hasSecondResult.Set();
+                }
+
+                (result > 1 ? hasResponded : hasSecondResult).Wait();
+                return result;
+            }),
+            ReleaseDefaults.V0_11,
+            worker => worker.Services.AddBelowWorker(new FirstTurnFails())
+                .Configure<GrpcDurableTaskWorkerOptions>(options => options.Interceptors.Add(new FollowerTap(hasResponded.Set))));
+
+        Assert.Equal("2", (await EndAsync(await StartAsync())).SerializedOutput);
     }
 
     private static Task<int> FillAsync(TaskOrchestrationContext context) =>
@@ -128,6 +173,36 @@ public sealed class FollowingTurnTests : ServiceDeployments
                 using var other = Node.CreateClient();
                 await other.Streams.Of<Shelf>().UpdateAsync("cups", _ => [new Filled(10)]);
             });
+        }
+    }
+
+    private sealed class FirstTurnFails : Interceptor
+    {
+        private int _turns;
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request,
+            ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation) =>
+            request is P.OrchestratorResponse && Interlocked.Increment(ref _turns) == 1
+                ? throw new RpcException(new(StatusCode.Unavailable, "no node responds"))
+                : continuation(request, context);
+    }
+
+    private sealed class FollowerTap(Action hasResponded) : Interceptor
+    {
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request,
+            ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            var call = continuation(request, context);
+            if (request is P.OrchestratorResponse turn && EarlyTurns.IsFollower(turn.CompletionToken))
+            {
+                hasResponded();
+            }
+
+            return call;
         }
     }
 }

@@ -18,13 +18,12 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     /// <summary>A longer replay takes more time than the entry that it would save.</summary>
     private const int MaxBytesOfReceived = 64 << 10;
 
+    private P.OrchestratorRequest? _received;
+
     public static new RunningTurn? Current => HeldItem.Current as RunningTurn;
 
     /// <summary>It has no past events if the SDK fetches them, which it never does after a cancel or with the new defaults.</summary>
     public P.OrchestratorRequest Request => request;
-
-    /// <summary>The request before any interceptor has changed it; null if no turn can run early after this one.</summary>
-    public P.OrchestratorRequest? Received { get; private set; }
 
     public string InstanceId => request.InstanceId;
 
@@ -61,7 +60,13 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
         var isWhole = request is { RequiresHistoryStreaming: false, NewEvents: [{ OrchestratorStarted: not null }, ..] };
         if (Defaults.RunsTurnAfterDecisionEarly && isWhole && request.CalculateSize() <= MaxBytesOfReceived)
         {
-            Received = request.Clone();
+            _received = request.Clone();
         }
     }
+
+    /// <summary>
+    /// The request before any interceptor has changed it; null if no turn can run early after this one. It is given out once: a response
+    /// that is sent again decides again, and must not get the late response of the run on its first result.
+    /// </summary>
+    public P.OrchestratorRequest? TakeReceived() => Interlocked.Exchange(ref _received, null);
 }

@@ -29,7 +29,7 @@ internal sealed class FollowingTurns
         EarlyTurns early, RunningTurn turn, P.OrchestratorAction commit, string? result)
     {
         var step = (turn.Start?.Name, commit.Id);
-        if (turn is not { Received: { } received, Thrown: null, IsCanceled: false } || _wasted.ContainsKey(step))
+        if (turn is not { Thrown: null, IsCanceled: false } || _wasted.ContainsKey(step) || turn.TakeReceived() is not { } received)
         {
             return null;
         }
@@ -46,9 +46,8 @@ internal sealed class FollowingTurns
 
     private static bool IsReserved(string? activity) => activity?.StartsWith("actorcluster.", StringComparison.Ordinal) == true;
 
-    private static P.OrchestratorRequest RequestAfter(P.OrchestratorRequest received, P.OrchestratorAction commit, string? result)
+    private static P.OrchestratorRequest RequestAfter(P.OrchestratorRequest request, P.OrchestratorAction commit, string? result)
     {
-        var request = received.Clone();
         var start = request.NewEvents[0];
         var call = commit.ScheduleTask;
         request.Properties.Remove(WorkerProtocol.DueLooks);

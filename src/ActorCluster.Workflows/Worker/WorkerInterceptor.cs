@@ -196,6 +196,8 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     /// <summary>The decision's result is not stored yet, so a failure after it is neither logged nor sent.</summary>
     private void EndFollower(RunningTurn turn, P.OrchestratorResponse response)
     {
+        // Code that ends must withdraw its open waits for states, which only an ordinary turn can do.
+        turn.Waits.AddLooks(response);
         if (FollowingTurns.IsPlain(turn, response))
         {
             Review.Review(turn, response, work.Stalls);
