@@ -61,6 +61,10 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
             attempt = MustWaitForTurn()
                 ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
                 : await SendAsync().ConfigureAwait(false);
+            if (DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(commit => commit.Loads is { HasUnread: true }))
+            {
+                attempt = DecisionAttempt.Outdated(attempt.Cause!.Message);
+            }
         }
 
         _took = calls?.Clock.GetElapsedTime(began!.Value) ?? TimeSpan.Zero;

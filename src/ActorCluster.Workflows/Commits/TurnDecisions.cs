@@ -122,9 +122,13 @@ internal sealed class TurnDecisions(
             recorded = written;
             input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written));
         });
-        return problem is null
-            ? new(step.Name, () => step.Input = input) { IsCommit = true, Result = recorded }
-            : new(step.Name, () => step.Input = CommitChecks.InputThatFails(problem));
+        if (problem is null)
+        {
+            return new(step.Name, () => step.Input = input) { IsCommit = true, Result = recorded };
+        }
+
+        var outdated = commit.Loads!.HasUnread ? DecisionAttempt.Outdated(problem) : null;
+        return new(step.Name, () => step.Input = CommitChecks.InputThatFails(problem), outdated);
     }
 
     private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
@@ -224,7 +228,7 @@ internal sealed class TurnDecisions(
 
     /// <param name="Step">The step's name.</param>
     /// <param name="WriteToAction">Puts the outcome into the response.</param>
-    /// <param name="Outdated">Null unless the function has thrown on states that did not hold together.</param>
+    /// <param name="Outdated">Null unless the step has failed on states that did not hold together, or were not read.</param>
     /// <param name="Bug">Null unless it has thrown an exception that needs a fix.</param>
     private sealed record Outcome(string Step, Action WriteToAction, DecisionAttempt? Outdated = null, Exception? Bug = null)
     {

@@ -10,7 +10,7 @@ internal static class HttpCommits
 {
     public static async Task<CommitResponse> SendAsync(NodeCalls node, CommitRequest commit, CancellationToken cancellation)
     {
-        var request = new ApiRequest(HttpMethod.Post, CommitCall.Route, CommitBodies.Of(commit))
+        var request = new ApiRequest(HttpMethod.Post, CommitCall.Route, CommitBodies.Of(WithoutCachedStates(commit)))
         {
             IsNewData = WriteSlots.IsNewData(CommitCall.Method, commit),
         };
@@ -21,5 +21,17 @@ internal static class HttpCommits
             IsRepeat = response.GetProperty("isRepeat").GetBoolean(),
             Batches = { response.GetProperty("batches").EnumerateArray().Select(EventWire.PublishedOf) },
         };
+    }
+
+    /// <summary>JSON cannot name a cached state's log and offset. A version that no stream has makes the decision read instead.</summary>
+    private static CommitRequest WithoutCachedStates(CommitRequest commit)
+    {
+        var copy = commit.Clone();
+        foreach (var cached in copy.StreamConditions.Where(stream => stream.LogId != 0))
+        {
+            cached.Version = long.MaxValue;
+        }
+
+        return copy;
     }
 }

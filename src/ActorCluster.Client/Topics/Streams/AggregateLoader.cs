@@ -148,7 +148,11 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     {
         var cached = FindCached();
         var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
-        UnreadStates.Of(calls).NoteRead<T>(calls, cached, first, IsRepeated);
+        if (Claim is not null)
+        {
+            UnreadStates.Of(calls).NoteRead<T>(calls, cached, first, IsRepeated);
+        }
+
         return await ContinueAsync(cached, first, cancellation).ConfigureAwait(false);
     }
 

@@ -126,6 +126,50 @@ public sealed class CachedDecisionTests : ProductHost
         await Assert.ThrowsAsync<SoldOutException>(() => UpdateAsync(Own.InSpace("tenant"), "store", Product.Take(50)));
     }
 
+    [Theory]
+    [InlineData("store")]
+    [InlineData("commit")]
+    public async Task A_commit_that_must_go_as_JSON_does_not_confirm_a_cached_state_by_its_version(string way)
+    {
+        using var client = WithNewDefaults(new RecordedRequests(Host) { Missing = "Commit" }.NewClient());
+        await UpdateAsync(client, "store", Product.Add(100));
+        await Cluster.Topics.DeleteAsync("products");
+        await AddElsewhereAsync(("cup", 1));
+
+        await Assert.ThrowsAsync<SoldOutException>(() => UpdateAsync(client, way, Product.Take(50)));
+    }
+
+    [Theory]
+    [InlineData("store")]
+    [InlineData("commit")]
+    public async Task Events_that_the_cluster_refuses_fail_the_call_only_if_they_come_from_the_current_state(string way)
+    {
+        Dictionary<string, string> headers = new() { ["note"] = new('x', 5 << 20) };
+        var oversized = NewEvent.For("cup", new Stocked(1)) with { Headers = headers };
+        await Store.UpdateAsync("cup", Product.Add(1));
+        await AddElsewhereAsync(("cup", 8));
+
+        Assert.Equal(10, await UpdateAsync(Own, way, product => product!.Left == 1 ? [oversized] : [new Stocked(1)]));
+        await Assert.ThrowsAsync<ActorClusterException>(() => UpdateAsync(Own, way, _ => [oversized]));
+    }
+
+    [Fact]
+    public async Task A_client_reads_first_again_after_a_restore_has_undone_the_log_format()
+    {
+        await using var earlier = await ActorClusterTestHost.StartAsync();
+        using var route = new SwitchedRequests(Host);
+        using var client = WithNewDefaults(route.NewClient());
+        var store = client.Streams.Of<Product>().ExpectingNew();
+        await store.UpdateAsync("cup", Product.Add(1));
+        route.SwitchTo(earlier);
+        await store.UpdateAsync("cup", Product.Add(1));
+        var runs = 0;
+
+        await store.UpdateAsync("plate", _ => [new Stocked(++runs)]);
+
+        Assert.Equal(1, runs);
+    }
+
     [Fact]
     public async Task A_function_s_exception_after_a_cached_decision_is_confirmed()
     {
@@ -183,6 +227,48 @@ public sealed class CachedDecisionTests : ProductHost
         await Store.UpdateAsync("cup", "order", Product.Add(10));
 
         Assert.Equal((11, 1), (await LeftAsync("cup"), await LeftAsync("plate")));
+    }
+
+    [Fact]
+    public async Task A_known_message_ID_is_a_repeat_only_if_the_current_state_leads_to_it()
+    {
+        var delivery = NewEvent.For("cup", new Stocked(8)) with { MessageId = "delivery" };
+        await Store.UpdateAsync("cup", Product.Add(1));
+        await Products.UpdateAsync("cup", _ => [delivery]);
+
+        Assert.Equal(10, await UpdateAsync(Own, "store", product => product!.Left == 1 ? [delivery] : [new Stocked(1)]));
+    }
+
+    [Theory]
+    [InlineData(false, 101)]
+    [InlineData(true, 9)]
+    public async Task An_update_whose_response_is_lost_is_stored_once(bool hasBegunAnew, int left)
+    {
+        var commits = 0;
+        var lossy = new RecordedRequests(Host)
+        {
+            Responding = name => name == "Commit" && ++commits == 1 ? throw new HttpRequestException("lost") : Task.CompletedTask,
+        };
+        using var client = WithNewDefaults(lossy.NewClient());
+        await UpdateAsync(client, "store", Product.Add(100));
+        if (hasBegunAnew)
+        {
+            await Cluster.Topics.DeleteAsync("products");
+            await AddElsewhereAsync(("cup", 8));
+        }
+
+        Assert.Equal((left, left, 2), (await UpdateAsync(client, "store", Product.Add(1)), await LeftAsync("cup"), commits));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_is_due_is_stored()
+    {
+        for (var update = 0; update < 4; update++)
+        {
+            await Own.Streams.Of<Tally>().UpdateAsync("cup", _ => [new Stocked(1)]);
+        }
+
+        Assert.Contains("snapshot", Requests.Names);
     }
 
     [Fact]
@@ -246,7 +332,7 @@ public sealed class CachedDecisionTests : ProductHost
         return client;
     }
 
-    private static async Task<int?> UpdateAsync(IActorCluster cluster, string way, Func<Product?, Stocked[]> decide) => way == "store"
+    private static async Task<int?> UpdateAsync(IActorCluster cluster, string way, Func<Product?, object[]> decide) => way == "store"
         ? (await cluster.Streams.Of<Product>().UpdateAsync("cup", decide)).State?.Left
         : (await cluster.CommitAsync(commit => commit.UpdateAsync("cup", decide)))?.Left;
 
@@ -255,5 +341,13 @@ public sealed class CachedDecisionTests : ProductHost
         Requests.Names.Clear();
         await work();
         return string.Join(' ', Requests.Names);
+    }
+
+    [Aggregate(SnapshotEvery = 3)]
+    public sealed class Tally
+    {
+        public int Units { get; set; }
+
+        public void Apply(Stocked stocked) => Units += stocked.Units;
     }
 }

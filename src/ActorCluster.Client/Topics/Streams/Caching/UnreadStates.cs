@@ -56,7 +56,7 @@ internal sealed class UnreadStates
         return cached;
     }
 
-    /// <summary>Notes a decision's read. The first one tells whether the space can confirm cached states.</summary>
+    /// <summary>Notes a decision's read, which tells whether the space can confirm cached states. A restore can change that.</summary>
     /// <param name="calls">The client.</param>
     /// <param name="cached">The state that the read has named.</param>
     /// <param name="page">Its response.</param>
@@ -70,6 +70,10 @@ internal sealed class UnreadStates
             var wouldHaveLost = cached is { IsBehind: false } && cached.Version != page.Version;
             var readsDue = isRepeated || wouldHaveLost ? ReadsAfterMiss : Math.Max(0, known.ReadsDue - 1);
             _trust[(calls.Space, typeof(T))] = new(page.LogId, readsDue);
+        }
+        else if (AreOn)
+        {
+            _trust.TryRemove((calls.Space, typeof(T)), out _);
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     /// <summary>Whether the commit's code has run before, or one of its decisions has.</summary>
     public bool IsRepeated { get; set; }
 
+    /// <summary>Whether a decision has added events to a cached state that only the commit's conditions can confirm.</summary>
+    public bool HasUnread => _inOrder.Any(load => load.IsUnread);
+
     /// <summary>The first exception of a load or an update; null if none has thrown.</summary>
     public Exception? Thrown { get; private set; }
 

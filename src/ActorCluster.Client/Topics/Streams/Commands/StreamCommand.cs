@@ -58,7 +58,7 @@ internal sealed class StreamCommand<T>(
         var isInTime = ticket.TryHandIn(decision.Proposal);
         _hold = isInTime ? _hold : DecisionRules.HoldFor(calls.Clock.GetElapsedTime(began));
         var result = await ConfirmAsync(basis, decision.Proposal, isInTime).ConfigureAwait(false);
-        if (result.Outcome == AppendOutcome.Overtaken)
+        if (result.Outcome == AppendOutcome.Overtaken || (basis.IsUnread && DecisionRules.IsRefusedForContent(result.Cause)))
         {
             AggregateMetrics.Overtaken(typeof(T));
             _claim = DecisionRules.ClaimAfter(Number, calls.Clock.GetElapsedTime(began));

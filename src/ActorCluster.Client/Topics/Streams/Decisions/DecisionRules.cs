@@ -49,6 +49,10 @@ internal static class DecisionRules
     public static bool IsOutage(string? code) =>
         code is ErrorCodes.Unavailable or ErrorCodes.NoSpace or ErrorCodes.TooManyRequests or ErrorCodes.PermissionDenied;
 
+    /// <summary>Whether a commit was refused before its conditions were checked. An outdated cache may then be the cause.</summary>
+    public static bool IsRefusedForContent(Exception? failure) =>
+        failure is ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge, FollowsLostResponse: false };
+
     /// <summary>A loser tries again at once, and backs off only if it keeps losing.</summary>
     /// <param name="losses">How many races the decision has lost.</param>
     /// <param name="random">From 0 to 1, so that two instances do not collide again.</param>

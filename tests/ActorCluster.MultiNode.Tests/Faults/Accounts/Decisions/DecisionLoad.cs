@@ -74,8 +74,14 @@ internal sealed class DecisionLoad : IAsyncDisposable
             kept.ForEach(_calls.Enqueue);
 
             await RequestAsync(second, new($"{round}.other", DecisionSite.Store, [new(account, 30)]));
-            var site = round % 2 == 0 ? DecisionSite.Store : DecisionSite.Request;
-            await RequestAsync(first, new($"{round}.cached", site, [new(account, 1)]));
+            DecisionSite[] sites = [DecisionSite.Store, DecisionSite.Request, DecisionSite.Workflow];
+            var site = sites[round % sites.Length];
+            await DecideAsync(first, new($"{round}.cached", site, [new(account, 1)]));
+
+            // Only the first client's cache lacks the money for its withdrawal.
+            await RequestAsync(first, new($"{round}.kept", DecisionSite.Store, [new(account, 1)]));
+            await RequestAsync(second, new($"{round}.unseen", DecisionSite.Store, [new(account, 10_000)]));
+            await DecideAsync(first, new($"{round}.covered", site, [new(account, -10_000)]));
             var plans = Enumerable.Range(0, DecisionsPerRound).Select(number => DecisionPlan.Generate($"{round}.{number}", random, true));
             foreach (var plan in plans.Where(plan => plan.Site is DecisionSite.Store or DecisionSite.Request))
             {
@@ -104,15 +110,40 @@ internal sealed class DecisionLoad : IAsyncDisposable
     {
         var own = ((ActorClusterClient)_node.Cluster).Calls;
         var transport = new FlakyTransport(_node.Services.GetRequiredService<ClusterNode>().CreateTransport(), seed);
+        var calls = new ClusterCalls(transport, own.RetryFor) { Skipping = own.Skipping, Faults = own.Faults };
+        UnreadStates.Of(calls).ReadsAfterMiss = 0;
+        await StartInstanceAsync(defaults, new ActorClusterClient(calls));
+    }
+
+    private async Task StartInstanceAsync(ReleaseDefaults defaults, ActorClusterClient client)
+    {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddClusterApi(
-            _ => new ActorClusterClient(new ClusterCalls(transport, own.RetryFor) { Skipping = own.Skipping, Faults = own.Faults }));
+        builder.Services.AddClusterApi(_ => client);
         builder.Services.AddSingleton(_node.Services.GetRequiredService<TimeProvider>());
-        builder.Services.AddSingleton(_node.Services.GetRequiredService<FaultInjector>());
+        if (_node.Services.GetService<FaultInjector>() is { } faults)
+        {
+            builder.Services.AddSingleton(faults);
+        }
+
         _application.AddTo(builder.Services, defaults);
         _instances.Add(builder.Build());
         await Task.Run(() => _instances[^1].StartAsync());
-        UnreadStates.Of(((ActorClusterClient)_instances[^1].Services.GetRequiredService<IActorCluster>()).Calls).ReadsAfterMiss = 0;
+    }
+
+    /// <summary>A workflow's worker uses the client's cache, and stops before the next restore.</summary>
+    private async Task DecideAsync(ActorClusterClient client, DecisionPlan plan)
+    {
+        if (plan.Site != DecisionSite.Workflow)
+        {
+            await RequestAsync(client, plan);
+            return;
+        }
+
+        await StartInstanceAsync(ReleaseDefaults.V0_11, client);
+        var began = Tick();
+        await SendAsync(plan, _instances[^1]);
+        await CollectAsync([plan], began);
+        await _instances[^1].StopAsync();
     }
 
     private ActorClusterClient NewRestoredClient(int seed)

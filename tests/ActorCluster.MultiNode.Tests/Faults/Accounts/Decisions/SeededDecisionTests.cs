@@ -43,7 +43,7 @@ public sealed class SeededDecisionTests(ITestOutputHelper output)
         foreach (var seed in Tier.Seeds(1, Tier.Pick(1, 10)))
         {
             await using var node = await ActorClusterTestHost.StartAsync(services =>
-                services.AddActorClusterService("decisions", ReleaseDefaults.V0_11));
+                services.AddActorClusterService("decisions", ReleaseDefaults.V0_11).AddWorkflowClient());
             await using var load = new DecisionLoad(node);
 
             await load.RunWithRestoresAsync(seed, rounds: 4);

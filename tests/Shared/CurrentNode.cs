@@ -1,7 +1,7 @@
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ActorCluster.MultiNode.Tests.Faults.Accounts.Decisions;
+namespace ActorCluster.Tests.Harness;
 
 /// <summary>The way to a test host's node, also after a restore has replaced that node.</summary>
 internal sealed class CurrentNode(ActorClusterTestHost host) : HttpMessageHandler
