@@ -1,4 +1,5 @@
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rows;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Workflows;
@@ -49,9 +50,13 @@ public sealed class RandomOperationTests
                 var operation = operations.WithDecision(operations.NextRevised());
                 var token = operation is CompleteWork { TurnAfterCommit: not null } done ? done.Token : default(WorkToken?);
                 var id = token is null ? null : rig.Held(token.Value.Worker).Find(item => item.Token == token)?.Id;
-                var before = id is null ? 0 : rig.History(id).Count;
+
+                // A rewind that does not fit brings an earlier history back.
+                var keepsHistory = id is not null
+                    && WorkflowRows.Instance(rig.State.Context.Store, id) is { TentativeRewind: RewindReach.None };
+                var before = keepsHistory ? rig.History(id!).Count : 0;
                 rig.Apply(operation);
-                var added = id is null ? [] : rig.History(id).Skip(before);
+                var added = keepsHistory ? rig.History(id!).Skip(before) : [];
                 if (added.Skip(1).SkipWhile(each => each.Kind != WorkflowEventKind.TurnStarted).ToList() is [_, .. var following])
                 {
                     Assert.Equal((WorkflowEventKind.ActivityCompleted, "7"), (following[0].Kind, following[0].Data));
