@@ -110,6 +110,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new DeleteTopic("none"))),
         new(Nothing, EventKinds.Projections("n9", [])),
         new(Nothing, WireOperations.Of(LogKind.RequireStreamVersion, new RequireStreamVersion("t", "k", 0).Encode().Span)),
+        new(Nothing, WireOperations.Of(LogKind.RequireStreamEnd, new RequireStreamVersion("t", "k", 0) { LastOffset = 0 }.Encode().Span)),
         new(Nothing, WireOperations.Of(LogKind.CancelDelayed, new CancelDelayed("t", "k", "").Encode().Span)),
         new(Data, WireOperations.Of(LogKind.RaiseInCommit, WorkflowCoding.Encode(new RaiseWorkflowEvent("none", "e", null)).Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
@@ -197,6 +198,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new PostponeWork(Token, 1))),
         new(Nothing, Of(new CompleteWork(Token, WorkKind.Activity, [Result("1")]))),
         new(Nothing, Of(new CompleteWork(Token, WorkKind.Turn, [new(WorkflowEventKind.Looked)]))),
+        new(Nothing, Of(new CompleteWork(Token, WorkKind.Turn, []) { TurnAfterCommit = [] })),
         new(LargeResult, Of(new CompleteWork(Token, WorkKind.Activity, [Result(Large)]))),
         new(LargeResult, Of(new StageWork(Token, WorkKind.Turn, 0, [Result(Large)]))),
     ];

@@ -55,7 +55,7 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<PauseGroup>(LogKind.PauseGroup, PauseGroup.Decode, CostOf),
         new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),
-        new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamEnd, RequireStreamVersion.Decode, _ => StoresNothing),
+        new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamEnd, RequireStreamVersion.DecodeWithOffset, _ => StoresNothing),
         new HandCodedKind<CancelDelayed>(LogKind.CancelDelayed, CancelDelayed.Decode, _ => FreesSpace),
         new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),

@@ -24,15 +24,9 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
     /// <summary>A client adds a condition with an offset beside an append, so that one does not count.</summary>
     public static int CountTowardLimit(IEnumerable<RequireStreamVersion> conditions) => conditions.Count(each => each.LastOffset is null);
 
-    public static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        var decoded = new RequireStreamVersion(reader.Text(), reader.Text(), reader.Number())
-        {
-            LastOffset = reader.IsAtEnd ? null : reader.Number(),
-        };
-        return reader.IsAtEnd ? decoded : throw new FormatException("a stream's condition has an unknown part");
-    }
+    public static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: false);
+
+    public static RequireStreamVersion DecodeWithOffset(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: true);
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -52,6 +46,16 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
         StreamOperation.Check(context, Topic, Key) ?? MismatchIn(context.Get<EventStore>().TopicOf(Topic).Keys);
 
     public override OperationResult Apply(RuleContext context) => new StreamChanged(0);
+
+    private static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes, bool hasOffset)
+    {
+        var reader = new CompactReader(bytes);
+        var decoded = new RequireStreamVersion(reader.Text(), reader.Text(), reader.Number())
+        {
+            LastOffset = hasOffset ? reader.Number() : null,
+        };
+        return reader.IsAtEnd ? decoded : throw new FormatException("a stream's condition has an unknown part");
+    }
 
     private Rejection? MismatchIn(KeyIndex keys)
     {
