@@ -43,6 +43,13 @@ public sealed class ContractRulesTests
     [InlineData(typeof(Box<int>), typeof(Computing), "")]
     [InlineData(typeof(Computing), typeof(Tree<int>), "")]
     [InlineData(typeof(Payment), typeof(Tender), "x: card goes, credit comes")]
+    [InlineData(typeof(Payment), typeof(Labeled), "x: $type goes, kind comes")]
+    [InlineData(typeof(Box<int>), typeof(Abstract), "x.$type: is new and required")]
+    [InlineData(typeof(Chain), typeof(Box<string>), "x.value: recursive becomes string")]
+    [InlineData(typeof(Box<string>), typeof(Chain), "x.value: string becomes recursive")]
+    [InlineData(typeof(Chain), typeof(Box<Chain>), "")]
+    [InlineData(typeof(Money?), typeof(Money), "x: object? becomes object")]
+    [InlineData(typeof(Money?), typeof(Box<int>), "")]
     public void A_type_replaces_another(Type before, Type after, string intent) =>
         Assert.Equal(intent, IntentsOf(ContractOf(after), ContractHistory.Empty.After(ContractOf(before), NothingDeclared)));
 
@@ -54,6 +61,14 @@ public sealed class ContractRulesTests
 
         Assert.Equal("", IntentsOf(ContractOf(typeof(Inserted.Status), values), history));
         Assert.Equal("x: Canceled goes, Withdrawn comes", IntentsOf(ContractOf(typeof(RenamedValue.Status), values), history));
+    }
+
+    [Fact]
+    public void A_topic_that_returns_is_compared_with_the_last_build_that_had_it()
+    {
+        var history = ContractHistory.Empty.After(ContractOf(typeof(Box<int>)), NothingDeclared).After(new([], []), NothingDeclared);
+
+        Assert.Equal("x.value: int32 becomes string", IntentsOf(ContractOf(typeof(Box<string>)), history));
     }
 
     [Fact]
@@ -125,6 +140,24 @@ public sealed class ContractRulesTests
     private record Tender;
 
     private sealed record Credit : Tender;
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+    [JsonDerivedType(typeof(LabeledCard), "card")]
+    private record Labeled;
+
+    private sealed record LabeledCard : Labeled;
+
+    [JsonDerivedType(typeof(Concrete), "concrete")]
+    private abstract record Abstract(int Value);
+
+    private sealed record Concrete(int Value) : Abstract(Value);
+
+    private sealed class Chain
+    {
+        public Chain? Value { get; init; }
+    }
+
+    private readonly record struct Money(int Value);
 
     [JsonConverter(typeof(OwnConverter))]
     private sealed record Converted(string Text);

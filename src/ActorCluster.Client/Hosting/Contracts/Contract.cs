@@ -24,6 +24,9 @@ internal sealed record Shape(string Kind)
     /// <summary>Whether it is a <see cref="Nullable{T}"/>.</summary>
     public bool IsNullable { get; init; }
 
+    /// <summary>Whether an object or a collection is a value type, which cannot read null.</summary>
+    public bool IsStruct { get; init; }
+
     public bool IsRequired { get; init; }
 
     /// <summary>

@@ -90,7 +90,8 @@ internal static class ContractRules
 
     private static IEnumerable<MeaningChange> Compare(string path, Shape old, Shape now)
     {
-        if (old.Kind is Shape.Opaque or Shape.Recursive || now.Kind is Shape.Opaque or Shape.Recursive)
+        var isDescribedAbove = (old.Kind == Shape.Recursive || now.Kind == Shape.Recursive) && HasParts(old) && HasParts(now);
+        if (old.Kind == Shape.Opaque || now.Kind == Shape.Opaque || isDescribedAbove)
         {
             return [];
         }
@@ -113,6 +114,8 @@ internal static class ContractRules
 
         static string NameOf(Shape shape) => shape.IsNullable ? $"{shape.Kind}?" : shape.Kind;
     }
+
+    private static bool HasParts(Shape shape) => shape.Kind is Shape.Object or Shape.List or Shape.Map or Shape.Recursive;
 
     private static IEnumerable<MeaningChange> CompareParts(string path, Dictionary<string, Shape> old, Dictionary<string, Shape> now)
     {
@@ -152,7 +155,7 @@ internal static class ContractRules
 
     private static bool CanRead(Shape old, Shape now)
     {
-        var takesNull = now.IsNullable || now.Kind is "string" or Shape.Object or Shape.List or Shape.Map;
+        var takesNull = now.IsNullable || now.Kind == "string" || (HasParts(now) && !now.IsStruct);
         return (takesNull || !old.IsNullable) && old.Kind switch
         {
             Shape.Enum => now.Kind is Shape.Enum or Shape.EnumByName or "int32" or "int64",

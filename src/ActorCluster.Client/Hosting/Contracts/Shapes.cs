@@ -43,6 +43,12 @@ internal sealed class Shapes
     private static bool WritesNames(JsonTypeInfo contract) =>
         Enum.GetValues(contract.Type) is { Length: > 0 } values && JsonSerializer.Serialize(values.GetValue(0), contract)[0] == '"';
 
+    /// <summary>It counts as a member. A value without it is read as the base class, unless that is abstract.</summary>
+    private static IEnumerable<(string, Shape)> DiscriminatorOf(JsonTypeInfo contract) =>
+        contract.PolymorphismOptions is { } options && options.DerivedTypes.Any(each => each.TypeDiscriminator is not null)
+            ? [($".{options.TypeDiscriminatorPropertyName}", new("string") { IsRequired = contract.Type.IsAbstract })]
+            : [];
+
     private static Shape OfScalar(Type type)
     {
         var takesAnyJson = type == typeof(object) || type.Assembly == typeof(JsonNode).Assembly;
@@ -76,7 +82,7 @@ internal sealed class Shapes
             : ValueConverters.ElementOf(contract) is { } element ? OfCollection(contract, element)
             : OfScalar(type);
         _outer.Pop();
-        return shape;
+        return shape with { IsStruct = type.IsValueType && shape.Parts is not null };
     }
 
     /// <returns>Null for a type that cannot be stored. Its first value reports that.</returns>
@@ -118,7 +124,7 @@ internal sealed class Shapes
             .Select(each => ($".{each.Name}", OfMember(each) with { IsRequired = each.IsRequired }));
         var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Where(each => each.TypeDiscriminator is not null)
             .Select(each => ($"#{each.TypeDiscriminator}", Of(each.DerivedType)));
-        return new(Shape.Object) { Parts = Shape.Sorted(members.Concat(derived)) };
+        return new(Shape.Object) { Parts = Shape.Sorted(members.Concat(derived).Concat(DiscriminatorOf(contract))) };
     }
 
     private Shape OfMember(JsonPropertyInfo member)
