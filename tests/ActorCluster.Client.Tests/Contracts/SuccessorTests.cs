@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorCluster.Archive.Handovers;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
@@ -74,6 +75,38 @@ public sealed class SuccessorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_renamed_service_takes_over_only_once_it_declares_that()
+    {
+        var old = await StartProductionAsync();
+        var renamed = Good with { Service = "store" };
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _builds.StartAsync(renamed));
+
+        Assert.Contains("belongs to service 'shop'", refusal.Message);
+        Assert.DoesNotContain(_builds.Log.Lines, line => line.Contains(Asked));
+        await Builds.ClusterOf(old).Keys.PutAsync("last", "1");
+        var next = await _builds.StartAsync(renamed with { Declare = service => service.TakeOver(from: "shop") });
+        Assert.NotNull(await Builds.ClusterOf(next).Keys.GetAsync("last"));
+    }
+
+    [FactNeeding("unix")]
+    public async Task An_instance_hands_over_although_one_of_its_reads_never_ends()
+    {
+        await StartProductionAsync();
+        var last = StepFiles().Where(file => File.ReadAllText(file.FullName).Contains("Contracts")).MaxBy(file => file.Name)!;
+        var pipe = Path.Combine(last.DirectoryName!, $"{int.Parse(last.Name) + 1}".PadLeft(last.Name.Length, '0'));
+        using var making = Process.Start(ForeignProgram.Command("mkfifo", pipe))!;
+        await making.WaitForExitAsync();
+
+        // A pipe opens once it has a reader, which then waits for as long as this end is open.
+        await using var silence = await Task.Run(() => new FileStream(pipe, FileMode.Open, FileAccess.Write, FileShare.ReadWrite));
+        File.Delete(pipe);
+        var next = await _builds.StartAsync(Good);
+
+        Assert.DoesNotContain(WarningsOf(next), warning => warning.Contains(Loss));
+    }
+
+    [Fact]
     public async Task The_successor_of_a_silent_instance_shows_a_warning()
     {
         var old = await StartProductionAsync();
@@ -113,9 +146,10 @@ public sealed class SuccessorTests : IDisposable
         return host;
     }
 
-    private IEnumerable<string> ReadSteps() => _archive.EnumerateDirectories("handover", SearchOption.AllDirectories)
-        .SelectMany(steps => steps.EnumerateFiles()).Where(file => file.Name.All(char.IsAsciiDigit))
-        .Select(file => File.ReadAllText(file.FullName));
+    private IEnumerable<FileInfo> StepFiles() => _archive.EnumerateDirectories("handover", SearchOption.AllDirectories)
+        .SelectMany(steps => steps.EnumerateFiles()).Where(file => file.Name.All(char.IsAsciiDigit));
+
+    private IEnumerable<string> ReadSteps() => StepFiles().Select(file => File.ReadAllText(file.FullName));
 
     private sealed class MailOptions;
 

@@ -104,6 +104,11 @@ internal sealed class ServiceContract : IHostedWork
             {
                 throw new InvalidOperationException(refusal);
             }
+
+            if (!histories.ContainsKey(_identity.Name))
+            {
+                RequireFreeNames(build, histories);
+            }
         };
     }
 
@@ -134,6 +139,25 @@ internal sealed class ServiceContract : IHostedWork
             ? null
             : $"this build of service '{_identity.Name}' would change the meaning of stored data. Declarations go into "
                 + $"AddActorClusterService.{Environment.NewLine}{string.Join(Environment.NewLine, undeclared)}";
+    }
+
+    /// <summary>
+    /// Finds a renamed service, which the cluster would refuse only after the takeover. A known service is not asked for this, because
+    /// the contracts do not show which names it has taken over.
+    /// </summary>
+    private void RequireFreeNames(Contract build, IReadOnlyDictionary<string, string> histories)
+    {
+        var served = ServedName.AllIn(build.Names).Where(name => name.Kind != ServedName.Signal).ToList();
+        foreach (var (owner, history) in histories)
+        {
+            var taken = ServedName.AllIn(ContractHistory.Decode(history).Last.Names).FirstOrDefault(name => served.Exists(name.Is)
+                && !_identity.Options.Agreements.Exists(each => each.Service == owner && name.IsCoveredBy(each)));
+            if (taken is not null)
+            {
+                throw new InvalidOperationException($"service '{_identity.Name}' cannot serve {taken}, which belongs to service '{owner}'. "
+                    + $"If you have renamed the service, declare service.TakeOver(from: \"{owner}\")");
+            }
+        }
     }
 
     /// <summary>The instance's health and report show a failure, and its next check tries again.</summary>
