@@ -16,7 +16,9 @@ internal static class EventCheck
     {
         var topics = run.Cluster.Topics;
         var summary = await topics.GetAsync(consumer.Topic, run.Cancellation).ConfigureAwait(false);
-        var group = summary?.Groups.Contains(consumer.Group) == true
+
+        // A topic without events has no summary, but can have groups.
+        var group = summary is null || summary.Groups.Contains(consumer.Group)
             ? await topics.GetGroupAsync(consumer.Topic, consumer.Group, run.Cancellation).ConfigureAwait(false)
             : null;
         var position = group?.Position ?? (consumer.Options.From == TopicStart.Now ? summary?.LastOffset ?? 0 : 0);
