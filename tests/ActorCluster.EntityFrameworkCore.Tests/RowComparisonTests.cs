@@ -48,6 +48,26 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task The_order_and_the_rounding_of_owned_rows_are_no_difference()
+    {
+        Action<ModelBuilder> model = builder => builder.AggregateTable<Cart>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1)
+            .OwnsMany(cart => cart.Lines, lines =>
+            {
+                lines.ToTable("Lines").HasKey("Id");
+                lines.Property(line => line.Share).HasPrecision(10, 2);
+            });
+        var app = await StartAsync<ModelDb>(services => Add(services, model));
+        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await app.Get<DbProjections<ModelDb>>().WaitAsync<Cart>();
+        Assert.Contains("1 rows stay as they are", await CheckAsync(app));
+
+        await using var db = app.NewContext<ModelDb>();
+        await db.Database.ExecuteSqlRawAsync("""UPDATE "Lines" SET "Count" = 3 - "Count" """);
+
+        Assert.Contains("1 rows stay as they are", await CheckAsync(app));
+    }
+
+    [Fact]
     public async Task The_order_of_a_set_is_no_difference()
     {
         Action<ModelBuilder> model = builder => builder.AggregateTable<Article>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1);
@@ -161,6 +181,30 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     private sealed record Article(ImmutableHashSet<string> Tags)
     {
         public static Article Create(Opened opened) => new([opened.Name, "bob"]);
+    }
+
+    private sealed class Cart
+    {
+        public List<Line> Lines { get; set; } = [];
+
+        public static Cart Create(Opened opened) => new() { Lines = [new() { Count = 1 }, new() { Count = 2 }] };
+    }
+
+    private sealed class Line
+    {
+        public int Count { get; set; }
+
+        public decimal Share { get; set; } = 2m / 3;
+
+        public decimal Price { get; set; } = 1.50m;
+
+        public double Rate { get; set; } = 0.1 + 0.2;
+
+        public DateTime At { get; set; } = new(638_000_000_001_234_567, DateTimeKind.Utc);
+
+        public TimeSpan Term { get; set; } = new(1_234_567_890_127);
+
+        public List<string> Tags { get; set; } = ["b", "a"];
     }
 
     private sealed class Account
