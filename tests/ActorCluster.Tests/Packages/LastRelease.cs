@@ -64,10 +64,11 @@ internal sealed class LastRelease(PackedClone packed, string root)
         string[] packages = ["AkkaPlugins", "AspNetCore", "EntityFrameworkCore", "Kafka", "Workflows"];
         var sqlite = XDocument.Load(Path.Combine(root, ServiceTemplate.Folder, "Service", "Service.csproj")).Descendants("PackageReference")
             .Single(package => package.Attribute("Include")!.Value == "Microsoft.EntityFrameworkCore.Sqlite");
-        var forTests = XDocument.Load(Path.Combine(root, "Directory.Packages.props")).Descendants("PackageVersion")
-            .Where(package => package.Attribute("Include")!.Value is "xunit" or "Microsoft.AspNetCore.Mvc.Testing")
+        string[] others = ["xunit", "Microsoft.AspNetCore.Mvc.Testing", "Npgsql.EntityFrameworkCore.PostgreSQL", "Polly.Core"];
+        var foreign = XDocument.Load(Path.Combine(root, "Directory.Packages.props")).Descendants("PackageVersion")
+            .Where(package => others.Contains(package.Attribute("Include")!.Value))
             .Select(package => $"{new XElement("PackageReference", package.Attributes())}");
-        string[] items = [$"{sqlite}", .. forTests, .. packages.Select(name => packed.ReferenceTo($"ActorCluster.{name}"))];
+        string[] items = [$"{sqlite}", .. foreign, .. packages.Select(name => packed.ReferenceTo($"ActorCluster.{name}"))];
         var folder = packed.WriteProject("Manual", "Microsoft.NET.Sdk.Web", "return;", items);
         var built = JsonNode.Parse(await PackedClone.RunAsync(folder, "dotnet", "build", "-t:Build", "-getItem:ReferencePath"))!;
         var references = built["Items"]!["ReferencePath"]!.AsArray().Select(each => $"{each!["Identity"]}");

@@ -19,7 +19,7 @@ public sealed class PackageVersionTests(PackedClone packed)
         var dependencies = Directory.GetFiles(packed.Packages, $"*.{packed.Version}.nupkg").SelectMany(DependenciesOf).ToList();
 
         Assert.Equal([$"[{packed.Version}]"], RangesOf("ActorCluster"));
-        Assert.EndsWith(", 11.0.0)", Assert.Single(RangesOf("Microsoft.EntityFrameworkCore")));
+        Assert.EndsWith(", 12.0.0)", Assert.Single(RangesOf("Microsoft.EntityFrameworkCore")));
         Assert.EndsWith(", 2.0.0)", Assert.Single(RangesOf("Microsoft.DurableTask")));
 
         IEnumerable<string> RangesOf(string prefix) =>

@@ -205,7 +205,9 @@ public sealed class AuditTrailTests
 
         await node.StopAsync();
         await cluster.StartNodesAsync([node.Name]);
-        Assert.Equal(10, (await cluster.Nodes[0].Replica.StoredAuditAsync()).Sum(record => record.Count));
+        var stored = (await cluster.Nodes[0].Replica.StoredAuditAsync()).ToLookup(record => record.Change.Action);
+        Assert.Equal(10, stored["login"].Sum(record => record.Count));
+        Assert.Single(stored["cluster.format"]);
     }
 
     [Fact]
