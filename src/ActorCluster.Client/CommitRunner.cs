@@ -5,13 +5,13 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
-/// <summary>Runs code that fills commits. After a lost race, it takes a turn at their streams. Disposing of it ends that turn.</summary>
+/// <summary>Runs code that fills commits. After a lost race, it queues for their streams, and holds them until it is disposed of.</summary>
 /// <param name="calls">Null for a handler whose commit cannot decide.</param>
 /// <param name="time">Measures the pauses.</param>
 /// <param name="cancellation">Gives up.</param>
 internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, CancellationToken cancellation) : DecisionRunner, IDisposable
 {
-    private CancellationTokenSource? _turn;
+    private CancellationTokenSource? _hold;
     private (List<StreamName> Streams, TimeSpan Time)? _claim;
     private TimeSpan _took;
 
@@ -28,8 +28,8 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
 
     public void Dispose()
     {
-        using var turn = Interlocked.Exchange(ref _turn, null);
-        turn?.Cancel();
+        using var hold = Interlocked.Exchange(ref _hold, null);
+        hold?.Cancel();
     }
 
     /// <summary>Runs the code, and adds its commits to <see cref="Commits"/>. The result is done if they may be sent.</summary>
@@ -58,7 +58,7 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
 
         if (attempt.Code is null)
         {
-            attempt = MustWaitForTurn()
+            attempt = MustQueue()
                 ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
                 : await SendAsync().ConfigureAwait(false);
             if (DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(commit => commit.Loads is { HasUnread: true }))
@@ -78,15 +78,15 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
         if (ContestedAfter(lost.Condition) is { Count: > 0 } streams)
         {
             _claim = (streams, DecisionRules.ClaimAfter(EarlierLosses.Count + Number, _took));
-            _turn = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            await StreamQueues.Of(calls!).EnterAsync(streams, calls!.Clock, _turn.Token).ConfigureAwait(false);
+            _hold = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            await StreamQueues.Of(calls!).EnterAsync(streams, calls!.Clock, _hold.Token).ConfigureAwait(false);
         }
 
         return true;
     }
 
-    /// <summary>A commit that has no turn would overtake those that wait for one, or lose.</summary>
-    private bool MustWaitForTurn() => _turn is null && ContestedAfter(EarlierLosses.Condition) is { Count: > 0 } streams
+    /// <summary>A commit that does not hold its streams would overtake those that queue for them, or lose.</summary>
+    private bool MustQueue() => _hold is null && ContestedAfter(EarlierLosses.Condition) is { Count: > 0 } streams
         && (EarlierLosses.Count > 0 || StreamQueues.Of(calls!).IsBusy(streams));
 
     /// <summary>A stream that was only loaded counts only if a conflict names it, because all commits may load it.</summary>

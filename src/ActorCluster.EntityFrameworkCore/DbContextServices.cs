@@ -349,7 +349,7 @@ public static class DbContextServices
 
     private static IServiceCollection AddWorkers(this IServiceCollection services, Func<IServiceProvider, Worker[]> create)
     {
-        if (Handover.TryAdd<HostedWorkers>(services))
+        if (ShutdownSequence.TryAdd<HostedWorkers>(services))
         {
             services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
         }

@@ -74,7 +74,7 @@ public static class WorkflowServices
         services.TryAddSingleton<HeldWork>();
         services.TryAddSingleton<WorkerConnection>();
         services.TryAddSingleton<WorkReporter>();
-        if (Handover.TryAdd<OwnWorker>(services))
+        if (ShutdownSequence.TryAdd<OwnWorker>(services))
         {
             services.AddHealthChecks().AddCheck<OwnWorker>(HealthCheck, HealthStatus.Degraded);
             services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.WrapByDefault);

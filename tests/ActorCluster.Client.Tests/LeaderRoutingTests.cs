@@ -137,7 +137,7 @@ public sealed class LeaderRoutingTests : IAsyncLifetime
         await givingUp.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => held);
-        Assert.Equal(takesWrite ? Leader : 0, _client.Calls.Turn);
+        Assert.Equal(takesWrite ? Leader : 0, _client.Calls.Cursor);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
         var asked = calls.IsInProcess
             ? (await new MembersClient(calls).KnownNamesAsync(cancellation).ConfigureAwait(false))
                 .Select(member => AskAsync(calls.NodeAt(0), request with { Headers = [(MemberHeader, member)] }))
-            : Enumerable.Range(0, calls.Count).Select(turn => AskAsync(calls.NodeAt(turn), request));
+            : Enumerable.Range(0, calls.Count).Select(cursor => AskAsync(calls.NodeAt(cursor), request));
         var all = await Task.WhenAll(asked).ConfigureAwait(false);
         JsonElement[] nodes = [.. all.Select(each => each.Response).OfType<JsonElement>()];
         var failures = all.Select(each => each.Failure).OfType<CallFailedException>();

@@ -116,7 +116,7 @@ public static class ActorClusterClientServices
         state.Get<UnreadStates>().AreOn = defaults.DecidesWithoutRead;
         state.Get<DecisionFaults>().AreOn = defaults.RepeatsDecisionsInFaultMode;
         var registered = provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class));
-        state.Get<AppendGuard>().TurnOn(defaults.Guards, registered);
+        state.Get<AppendGuard>().Enable(defaults.Guards, registered);
     }
 
     /// <summary>Creates the client when the host starts, so that invalid settings do not wait for the first request.</summary>

@@ -79,7 +79,7 @@ public static class ActorClusterConsumerServices
                 $"group '{group}' of topic '{topic}' has two consumers, and each would miss the other's events: use two groups");
         }
 
-        if (Handover.TryAdd<HostedConsumers>(services))
+        if (ShutdownSequence.TryAdd<HostedConsumers>(services))
         {
             services.AddHealthChecks().AddCheck<HostedConsumers>(HealthCheck, HealthStatus.Degraded);
         }

@@ -36,7 +36,7 @@ public static class ActorClusterScheduleServices
             throw new InvalidOperationException($"schedule '{name}' is invalid: {mistake}");
         }
 
-        if (Handover.TryAdd<HostedSchedules>(services))
+        if (ShutdownSequence.TryAdd<HostedSchedules>(services))
         {
             services.AddHealthChecks().AddCheck<HostedSchedules>(HealthCheck, HealthStatus.Degraded);
         }

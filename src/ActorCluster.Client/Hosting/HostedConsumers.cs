@@ -11,17 +11,17 @@ namespace ActorCluster.Client.Hosting;
 
 /// <summary>
 /// Runs a host's consumers. They start after all hosted services, in whatever order these were registered, so a handler can use them and
-/// the embedded node. <see cref="Handover"/> decides when they stop.
+/// the embedded node. <see cref="ShutdownSequence"/> decides when they stop.
 /// </summary>
 internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
-    private readonly Handover _handover;
+    private readonly ShutdownSequence _shutdown;
 
     public HostedConsumers(IEnumerable<ConsumerDefinition> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
         var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("AddConsumer needs a cluster: call AddActorCluster() or AddActorClusterClient()");
-        _handover = services.GetRequiredService<Handover>();
+        _shutdown = services.GetRequiredService<ShutdownSequence>();
         var log = loggers.CreateLogger(ConsumerLog.Category);
         var own = definitions.Where(each => each.Spaces is null);
         All = [.. own.Select(each => new TopicConsumer(each, cluster, services, new(log, each.Topic, each.Group)))];
@@ -38,17 +38,17 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _handover.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => _handover.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) => _shutdown.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task HandOverAsync(CancellationToken hostTimeout) => Task.WhenAll(All.Select(each => each.StopAsync(hostTimeout)));
+    public Task DrainAsync(CancellationToken hostTimeout) => Task.WhenAll(All.Select(each => each.StopAsync(hostTimeout)));
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {

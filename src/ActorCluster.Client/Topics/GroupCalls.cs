@@ -96,11 +96,11 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
     }
 
     public Task ReleaseAsync(CancellationToken cancellation) =>
-        calls.NodeAt(calls.Turn).SendAsync(Fetch(max: 1, TimeSpan.FromMilliseconds(1), waitMs: 0), cancellation);
+        calls.NodeAt(calls.Cursor).SendAsync(Fetch(max: 1, TimeSpan.FromMilliseconds(1), waitMs: 0), cancellation);
 
     public async Task<bool> ExistsAsync(CancellationToken cancellation)
     {
-        var response = await calls.NodeAt(calls.Turn).SendAsync(new(HttpMethod.Get, _path), cancellation).ConfigureAwait(false);
+        var response = await calls.NodeAt(calls.Cursor).SendAsync(new(HttpMethod.Get, _path), cancellation).ConfigureAwait(false);
         return response.Optional("exists")?.GetBoolean() ?? true;
     }
 

@@ -26,11 +26,11 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private FailedEndpoints? _failed;
     private long? _firstFailure;
-    private int _turn;
+    private int _cursor;
     private bool _isChosen;
 
     /// <summary>Whether the attempt went to the leader instead of the current endpoint.</summary>
-    private bool _isOutOfTurn;
+    private bool _isRedirected;
     private int _pauses;
     private int _spared;
 
@@ -57,7 +57,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     public void LeaveLeaderlessNode()
     {
         cluster.OnRetry?.Invoke(CallFailedException.Of(ErrorCodes.Unavailable, "the node knows no leader"), true);
-        cluster.MoveOn(_turn, hasResponded: true);
+        cluster.MoveOn(_cursor, hasResponded: true);
         SpareOneRound();
     }
 
@@ -82,13 +82,13 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         {
             // One frozen node can use up the time, so each endpoint is asked once in any case.
             _firstFailure = Stopwatch.GetTimestamp();
-            var turnsLeft = _isOutOfTurn ? cluster.Count : cluster.Count - 1;
-            _spared = Math.Max(_spared, cluster.RetryFor > TimeSpan.Zero ? turnsLeft : 0);
+            var endpointsLeft = _isRedirected ? cluster.Count : cluster.Count - 1;
+            _spared = Math.Max(_spared, cluster.RetryFor > TimeSpan.Zero ? endpointsLeft : 0);
         }
 
         if (failure.IsWorthRepeating && failure.Code != ErrorCodes.TooManyRequests)
         {
-            cluster.MoveOn(_turn, failure.IsResponse); // Also if this call ends here: the next one is not to meet the same node.
+            cluster.MoveOn(_cursor, failure.IsResponse); // Also if this call ends here: the next one is not to meet the same node.
         }
 
         if (isFatal || !MayGoOn(failure))
@@ -100,8 +100,8 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         cluster.OnRetry?.Invoke(failure, isFirst);
         if (failure.IsUnreachable && _isChosen)
         {
-            Failed.Unreachable[_turn % cluster.Count] = failure.Message;
-            if (Failed.Round.Add(_turn % cluster.Count) && Failed.Round.Count < cluster.Count)
+            Failed.Unreachable[_cursor % cluster.Count] = failure.Message;
+            if (Failed.Round.Add(_cursor % cluster.Count) && Failed.Round.Count < cluster.Count)
             {
                 return; // Nothing was sent: the next endpoint may take it at once.
             }
@@ -134,17 +134,17 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
         while (true)
         {
-            _turn = cluster.Choice.Turn;
+            _cursor = cluster.Choice.Cursor;
             _isChosen = false;
             var began = cluster.Clock.GetTimestamp();
             try
             {
                 var current = await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false);
-                _turn = cluster.PreferLeader(current);
-                _isOutOfTurn = _turn != current;
+                _cursor = cluster.PreferLeader(current);
+                _isRedirected = _cursor != current;
                 _isChosen = true;
-                var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
-                cluster.Choice.Answered(_turn);
+                var result = await attempt(cluster.NodeAt(_cursor)).ConfigureAwait(false);
+                cluster.Choice.Answered(_cursor);
                 Reset();
                 return result;
             }
@@ -155,9 +155,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             catch (OperationCanceledException) when (!Waits && cluster.Clock.GetElapsedTime(began) > AnswerExpectedWithin)
             {
                 // A node that has taken another write of this space meanwhile is busy, not cut off.
-                if (!cluster.NodeAt(_turn).HasTakenWriteWithin(cluster.Clock.GetElapsedTime(began)))
+                if (!cluster.NodeAt(_cursor).HasTakenWriteWithin(cluster.Clock.GetElapsedTime(began)))
                 {
-                    cluster.MoveOn(_turn);
+                    cluster.MoveOn(_cursor);
                 }
 
                 throw;
@@ -167,7 +167,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private bool MayGoOn(CallFailedException failure)
     {
-        var allTimedOut = failure.IsTimedOut && Failed.TimedOut.Add(_turn % cluster.Count) && Failed.TimedOut.Count == cluster.Count;
+        var allTimedOut = failure.IsTimedOut && Failed.TimedOut.Add(_cursor % cluster.Count) && Failed.TimedOut.Count == cluster.Count;
         if (!failure.IsWorthRepeating || (allTimedOut && !cluster.WaitsForLeader) || (MayBeDone && repetition == Repetition.OnlyIfNotDone))
         {
             return false;

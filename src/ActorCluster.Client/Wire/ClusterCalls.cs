@@ -114,7 +114,7 @@ internal sealed record ClusterCalls : IDisposable
     public int Count => Nodes.Length;
 
     /// <summary>Where the next attempt goes, for <see cref="NodeAt"/> and <see cref="MoveOn"/>.</summary>
-    public int Turn => PreferLeader(Choice.Turn);
+    public int Cursor => PreferLeader(Choice.Cursor);
 
     /// <summary>Null if these calls never look for leaders.</summary>
     public LeaderTracker? Leaders { get; private init; }
@@ -250,12 +250,12 @@ internal sealed record ClusterCalls : IDisposable
         return Leaders is { HasRedirected: true } && !level.HasRevision ? this : WithoutLeaders();
     }
 
-    /// <summary>Replaces the current endpoint's turn with the number of the leader's endpoint, if that is another one.</summary>
-    public int PreferLeader(int turn)
+    /// <summary>Replaces the cursor with the number of the leader's endpoint, if that is another one.</summary>
+    public int PreferLeader(int cursor)
     {
-        if (LeaderEndpoint is not { } leader || leader == turn % Count)
+        if (LeaderEndpoint is not { } leader || leader == cursor % Count)
         {
-            return turn;
+            return cursor;
         }
 
         Leaders?.NoteRedirect();
@@ -265,15 +265,15 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>How long a request may wait at its node for news, so that it is answered within the <see cref="Timeout"/>.</summary>
     public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);
 
-    /// <summary>The endpoint whose turn it is.</summary>
-    public NodeCalls NodeAt(int turn)
+    /// <summary>The endpoint at a cursor.</summary>
+    public NodeCalls NodeAt(int cursor)
     {
-        var node = Nodes[turn % Nodes.Length];
+        var node = Nodes[cursor % Nodes.Length];
         return Space is null && OwnBinding is null && RequiredLogId == 0 ? node : node.InSpace(Space, Required, Binding, RequiredLogId);
     }
 
     /// <summary>Leaves the endpoint of a failed attempt: the leader's for the current one, the current one for the next.</summary>
-    /// <param name="from">The attempt's turn.</param>
+    /// <param name="from">The attempt's cursor.</param>
     /// <param name="hasResponded">Whether the node itself has reported the failure.</param>
     public void MoveOn(int from, bool hasResponded = false)
     {

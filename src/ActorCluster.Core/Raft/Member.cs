@@ -121,9 +121,9 @@ internal sealed class Member(NodeId self, PersistedState recovered, SnapshotInfo
     public int StaggeredTimeout(NodeId? lost)
     {
         var voters = Configuration.Voters;
-        var turn = voters.Count(voter => voter != lost
+        var rank = voters.Count(voter => voter != lost
             && (HasHigherPriority(voter) || (options.PriorityOf(voter) == options.PriorityOf(self) && Place(voter) < Place(self))));
-        return Math.Min(1 + (turn * Math.Max(1, options.MinElectionTimeoutTicks / 5)), options.MinElectionTimeoutTicks);
+        return Math.Min(1 + (rank * Math.Max(1, options.MinElectionTimeoutTicks / 5)), options.MinElectionTimeoutTicks);
 
         int Place(NodeId voter)
         {

@@ -30,7 +30,7 @@ internal sealed class ProjectionRunner(
     /// <summary>A free lock is granted much sooner.</summary>
     private static readonly TimeSpan StandbyAfter = TimeSpan.FromSeconds(5);
 
-    private readonly VersionTurns? _turns = table.CodeVersion is { } version ? new(table, version) : null;
+    private readonly VersionPrecedence? _precedence = table.CodeVersion is { } version ? new(table, version) : null;
     private volatile string _state = "has not started";
     private long _batches;
     private int _limit;
@@ -67,7 +67,7 @@ internal sealed class ProjectionRunner(
     {
         table.Local.Runner = this;
         await base.RunAsync(stop);
-        _turns?.Dispose();
+        _precedence?.Dispose();
         if (table.Local.Runner == this)
         {
             table.Local.Runner = null;
@@ -77,12 +77,12 @@ internal sealed class ProjectionRunner(
     protected override async Task WorkAsync(CancellationToken stop)
     {
         _state = "waits for the projection's row in the database";
-        _turns?.BeginAttempt();
+        _precedence?.BeginAttempt();
         var identity = await table.GetOrAddAsync(stop);
         WaitsForLockSince = PollingTime.GetTimestamp();
         try
         {
-            await (_turns is null ? HoldLockAsync(identity, stop) : TakeTurnAsync(_turns, identity, stop));
+            await (_precedence is null ? HoldLockAsync(identity, stop) : WriteByPrecedenceAsync(_precedence, identity, stop));
         }
         finally
         {
@@ -91,17 +91,17 @@ internal sealed class ProjectionRunner(
         }
     }
 
-    private async Task TakeTurnAsync(VersionTurns turns, Guid identity, CancellationToken stop)
+    private async Task WriteByPrecedenceAsync(VersionPrecedence precedence, Guid identity, CancellationToken stop)
     {
         _state = "leaves the table to another version";
-        await turns.WaitForTurnAsync(identity, stop);
-        using var turn = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var watching = turns.CancelAfterTurnAsync(turn);
+        await precedence.WaitAsync(identity, stop);
+        using var writing = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var watching = precedence.CancelWhenOutrankedAsync(writing);
         try
         {
-            await HoldLockAsync(identity, turn.Token);
+            await HoldLockAsync(identity, writing.Token);
         }
-        catch (Exception cause) when (turn.IsCancellationRequested && !stop.IsCancellationRequested)
+        catch (Exception cause) when (writing.IsCancellationRequested && !stop.IsCancellationRequested)
         {
             // Providers report a canceled command with exceptions of their own.
             Log.LogInformation("The {Worker} leaves the table to another version", Name);
@@ -109,12 +109,12 @@ internal sealed class ProjectionRunner(
         }
         catch (Exception cause) when (IsOwner && WorkProblem.CauseOf(cause, ProblemCause.Work) != ProblemCause.Cluster)
         {
-            turns.NoteFailure();
+            precedence.NoteFailure();
             throw;
         }
         finally
         {
-            await turn.CancelAsync();
+            await writing.CancelAsync();
             await watching;
         }
     }
@@ -252,7 +252,7 @@ internal sealed class ProjectionRunner(
         // A version whose check or batch always fails can still succeed at other work in between.
         if (run.Progress.Check is null)
         {
-            _turns?.NoteSuccess();
+            _precedence?.NoteSuccess();
         }
 
         return true;

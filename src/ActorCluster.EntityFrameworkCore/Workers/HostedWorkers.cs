@@ -10,7 +10,7 @@ namespace ActorCluster.EntityFrameworkCore.Workers;
 /// Runs a host's workers. They start after all hosted services, such as a node or a migration. They stop after the host's last requests
 /// and handlers, which may wait for a table. Without the new defaults, the tables are <see cref="EarlyTables"/>.
 /// </summary>
-internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover handover, IServiceProvider services)
+internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequence shutdown, IServiceProvider services)
     : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
 {
     private readonly List<Worker> _workers = [.. groups.SelectMany(group => group)];
@@ -56,7 +56,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
 
     public Task StoppingAsync(CancellationToken cancellationToken) => _early?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public async Task HandOverAsync(CancellationToken hostTimeout)
+    public async Task DrainAsync(CancellationToken hostTimeout)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
 
@@ -64,7 +64,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, Handover hando
         await _running.WaitAsync(hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => handover.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) => shutdown.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

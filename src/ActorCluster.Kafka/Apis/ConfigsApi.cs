@@ -69,7 +69,7 @@ internal sealed class ConfigsApi(KafkaLog log, TopicsApi topics, KafkaLimits lim
 
     private async Task<AlterConfigsResponse> AlterAsync<T>(
         Session session, AlterConfigsRequest<T> request, Func<AlteredResource<T>, ShapeTopic> plan) =>
-        new(await request.Resources.InTurnAsync(async resource =>
+        new(await request.Resources.SelectAsync(async resource =>
         {
             var (error, message) = resource.Type == TopicType
                 ? await topics.ShapeAsync(session, resource.Name, () => plan(resource), request.ValidatesOnly)

@@ -23,7 +23,7 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
     }
 
     public async Task<DescribeGroupsResponse> DescribeAsync(Session session, DescribeGroupsRequest request) =>
-        new(await request.Names.Distinct().InTurnAsync(async name =>
+        new(await request.Names.Distinct().SelectAsync(async name =>
         {
             var view = await log.ReadAsync(new KafkaGroupQuery(name), session.Closed);
             var group = view.Group.Advance(Math.Max(view.NowUnixMs, log.NowUnixMs));
@@ -40,7 +40,7 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
         }));
 
     public async Task<DeleteGroupsResponse> DeleteAsync(Session session, DeleteGroupsRequest request) =>
-        new(await request.Names.InTurnAsync(async name => new NameError(
+        new(await request.Names.SelectAsync(async name => new NameError(
             name,
             await MayDeleteAsync(session, name)
                 ? (await log.ExecuteAsync<GroupOutcome>(new DeleteKafkaGroup(name), session.Closed)).Error

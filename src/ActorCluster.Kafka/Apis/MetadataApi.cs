@@ -17,7 +17,7 @@ internal sealed class MetadataApi(KafkaLog log, BrokerDirectory directory, Space
         var shapes = await log.ReadAsync(new ShapesQuery(wanted), session.Closed);
         var brokers = await directory.FindAsync();
         var topics = await shapes.Where(shape => wanted is not null || session.MaySee(shape.Topic))
-            .InTurnAsync(shape => DescribeTopicAsync(session, shape, brokers, request.CreatesTopics));
+            .SelectAsync(shape => DescribeTopicAsync(session, shape, brokers, request.CreatesTopics));
         var unknown = ids.Except(names.Keys).Select(id => new TopicMetadata(KafkaError.UnknownTopicId, "", id, IsInternal: false, []));
         return new(brokers.All, directory.ClusterId, brokers.Controller, [.. topics, .. unknown]);
     }

@@ -30,7 +30,7 @@ internal sealed class OffsetsApi(KafkaLog log)
     {
         var wanted = session.Request.Version >= 8 ? request.Groups : [new(request.Group, request.Topics)];
         var groups = await wanted.DistinctBy(each => each.Group)
-            .InTurnAsync(each => FetchGroupAsync(session, each, request.RequiresStable));
+            .SelectAsync(each => FetchGroupAsync(session, each, request.RequiresStable));
         return new(groups.FirstOrDefault()?.Topics ?? [], KafkaError.None, groups);
     }
 

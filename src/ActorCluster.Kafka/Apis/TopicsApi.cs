@@ -13,12 +13,12 @@ namespace ActorCluster.Kafka.Apis;
 internal sealed class TopicsApi(KafkaLog log, TopicIds topicIds, ReplicaAssignments assignments, KafkaLimits limits, TimeProvider time)
 {
     public async Task<CreateTopicsResponse> CreateAsync(Session session, CreateTopicsRequest request) =>
-        new(await request.Topics.GroupBy(topic => topic.Name).InTurnAsync(async same => same.Count() == 1
+        new(await request.Topics.GroupBy(topic => topic.Name).SelectAsync(async same => same.Count() == 1
             ? await CreateTopicAsync(session, same.Single(), request.ValidatesOnly)
             : new(same.Key, Guid.Empty, KafkaError.InvalidRequest, "the request names the topic twice")));
 
     public async Task<CreatePartitionsResponse> GrowAsync(Session session, CreatePartitionsRequest request) =>
-        new(await request.Topics.InTurnAsync(async topic =>
+        new(await request.Topics.SelectAsync(async topic =>
         {
             var (error, message) = await AsManagerAsync(session, topic.Name, async () =>
             {
@@ -32,7 +32,7 @@ internal sealed class TopicsApi(KafkaLog log, TopicIds topicIds, ReplicaAssignme
     public async Task<DeleteTopicsResponse> DeleteAsync(Session session, DeleteTopicsRequest request)
     {
         var names = await topicIds.FindNamesAsync(session, request.Topics.Select(topic => topic.Id));
-        return new(await request.Topics.Concat(request.Names.Select(name => new TopicToDelete(name, Guid.Empty))).InTurnAsync(async topic =>
+        return new(await request.Topics.Concat(request.Names.Select(name => new TopicToDelete(name, Guid.Empty))).SelectAsync(async topic =>
         {
             var name = topic.Id == Guid.Empty ? topic.Name : names.GetValueOrDefault(topic.Id);
             var (error, message) = name is null

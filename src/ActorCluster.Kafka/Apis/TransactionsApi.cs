@@ -99,7 +99,7 @@ internal sealed class TransactionsApi(KafkaLog log, BrokerDirectory directory, K
     }
 
     public async Task<DescribeTransactionsResponse> DescribeAsync(Session session, DescribeTransactionsRequest request) =>
-        new(await request.Ids.Distinct().InTurnAsync(async id =>
+        new(await request.Ids.Distinct().SelectAsync(async id =>
         {
             var (found, partitions) = await log.ReadAsync(new TransactionQuery(id), session.Closed);
             if (found is null || !session.MayTransact(id))

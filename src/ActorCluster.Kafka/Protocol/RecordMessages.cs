@@ -59,10 +59,10 @@ internal static class TopicParts
     public static IEnumerable<T> Flat<T>(this OfTopic<T>[] topics) => topics.SelectMany(topic => topic.Partitions);
 
     /// <summary>Maps the parts one after the other.</summary>
-    public static Task<OfTopic<TTo>[]> MapAsync<T, TTo>(this OfTopic<T>[] topics, Func<string, T, Task<TTo>> map) => topics.InTurnAsync(
-        async topic => new OfTopic<TTo>(topic.Name, await topic.Partitions.InTurnAsync(each => map(topic.Name, each))));
+    public static Task<OfTopic<TTo>[]> MapAsync<T, TTo>(this OfTopic<T>[] topics, Func<string, T, Task<TTo>> map) => topics.SelectAsync(
+        async topic => new OfTopic<TTo>(topic.Name, await topic.Partitions.SelectAsync(each => map(topic.Name, each))));
 
-    public static async Task<TTo[]> InTurnAsync<T, TTo>(this IEnumerable<T> parts, Func<T, Task<TTo>> map)
+    public static async Task<TTo[]> SelectAsync<T, TTo>(this IEnumerable<T> parts, Func<T, Task<TTo>> map)
     {
         List<TTo> mapped = [];
         foreach (var each in parts)

@@ -35,7 +35,7 @@ internal sealed class NodeWatch(ClusterCalls cluster)
     /// <summary>Chooses the leader of the worker's space for its next stream, if that node is among the endpoints and responds.</summary>
     public async Task MoveToLeaderAsync(CancellationToken cancellation)
     {
-        var current = WorkerCalls.Turn % cluster.Count;
+        var current = WorkerCalls.Cursor % cluster.Count;
         if (cluster.Leaders is not { } leaders || leaders.EndpointOf(cluster.Space) == current)
         {
             return;
@@ -79,22 +79,22 @@ internal sealed class NodeWatch(ClusterCalls cluster)
     private static ClusterCalls OwnCopyOf(ClusterCalls shared)
     {
         var own = shared.WithOwnChoice();
-        Move(own, from: 0, to: shared.Choice.Turn % shared.Count);
+        Move(own, from: 0, to: shared.Choice.Cursor % shared.Count);
         return own;
     }
 
     /// <summary>Does nothing if the calls are at another endpoint than <paramref name="from"/>.</summary>
     private static void Move(ClusterCalls calls, int from, int to)
     {
-        var turn = calls.Choice.Turn;
-        if (turn % calls.Count != from)
+        var cursor = calls.Choice.Cursor;
+        if (cursor % calls.Count != from)
         {
             return;
         }
 
-        for (; turn % calls.Count != to; turn = calls.Choice.Turn)
+        for (; cursor % calls.Count != to; cursor = calls.Choice.Cursor)
         {
-            calls.Choice.MoveOn(turn);
+            calls.Choice.MoveOn(cursor);
         }
     }
 

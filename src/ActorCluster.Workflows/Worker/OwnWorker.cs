@@ -12,7 +12,7 @@ namespace ActorCluster.Workflows.Worker;
 /// The worker of the host's own space. It is registered after the SDK's hosted service, so the host stops it first, and it drains the
 /// worker while the SDK still runs. It has no work in a host whose worker serves a pattern of spaces.
 /// </summary>
-internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connection, Handover handover, IServiceProvider services)
+internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connection, ShutdownSequence shutdown, IServiceProvider services)
     : IHostedLifecycleService, IHostedWork, IHealthCheck
 {
     public const string PartName = "workflows";
@@ -37,17 +37,17 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => handover.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => shutdown.StoppingAsync(this, cancellationToken);
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await handover.StopAsync(cancellationToken).ConfigureAwait(false);
+        await shutdown.StopAsync(cancellationToken).ConfigureAwait(false);
         await reporter.StopAsync().ConfigureAwait(false);
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task HandOverAsync(CancellationToken hostTimeout) => reporter.DrainAsync(hostTimeout);
+    public Task DrainAsync(CancellationToken hostTimeout) => reporter.DrainAsync(hostTimeout);
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {

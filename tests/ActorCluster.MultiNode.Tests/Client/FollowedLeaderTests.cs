@@ -79,7 +79,7 @@ public sealed class FollowedLeaderTests(SpaceCluster cluster) : IClassFixture<Sp
 
     private ServedNode ChosenBy(ClusterCalls calls)
     {
-        var endpoint = calls.NodeAt(calls.Turn).Endpoint;
+        var endpoint = calls.NodeAt(calls.Cursor).Endpoint;
         return cluster.Nodes.Single(node => EndpointOf(node) == endpoint);
     }
 }

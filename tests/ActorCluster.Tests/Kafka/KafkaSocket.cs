@@ -30,7 +30,7 @@ internal sealed class KafkaSocket(int port) : IDisposable
         var frame = new ArrayBufferWriter<byte>();
         fields.CopyTo(frame);
         await _socket.GetStream().WriteAsync(Enumerable.Repeat(frame.WrittenSpan.ToArray(), times).SelectMany(bytes => bytes).ToArray());
-        return await Enumerable.Range(0, times).InTurnAsync(_ => ReceiveAsync(header, responseType));
+        return await Enumerable.Range(0, times).SelectAsync(_ => ReceiveAsync(header, responseType));
     }
 
     public Task WhenClosedAsync() => Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(1));

@@ -124,7 +124,7 @@ internal sealed class ServiceContract : IHostedWork
         return _isSettled && _refusal is null ? [] : [Part];
     }
 
-    public Task HandOverAsync(CancellationToken hostTimeout) => Task.CompletedTask;
+    public Task DrainAsync(CancellationToken hostTimeout) => Task.CompletedTask;
 
     private async Task<Contract> BuildAsync()
     {

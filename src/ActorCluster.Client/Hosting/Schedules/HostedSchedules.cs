@@ -19,7 +19,7 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<ScheduleKeeper> _keepers;
-    private readonly Handover _handover;
+    private readonly ShutdownSequence _shutdown;
     private readonly ClusterCalls? _calls;
     private Task _running = Task.CompletedTask;
     private volatile bool _hasStarted;
@@ -30,7 +30,7 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
             ?? throw new InvalidOperationException("AddSchedule needs a cluster: call AddActorCluster() or AddActorClusterClient()");
         var log = loggers.CreateLogger("ActorCluster.Schedules");
         _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Api.Schedules, log))];
-        _handover = services.GetRequiredService<Handover>();
+        _shutdown = services.GetRequiredService<ShutdownSequence>();
         _calls = cluster.Client?.Calls;
     }
 
@@ -52,17 +52,17 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
         }
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _handover.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => _handover.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) => _shutdown.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public async Task HandOverAsync(CancellationToken hostTimeout)
+    public async Task DrainAsync(CancellationToken hostTimeout)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await _running.WaitAsync(hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -47,7 +47,7 @@ public static class ActorClusterServiceDeclaration
         services.AddSingleton(rules);
         services.AddSingleton(host => new ServiceIdentity(name, rules, options.With(host.GetService<IConfiguration>())));
         services.AddSingleton(_ => new ServiceClaims(new(name, [.. options.Agreements])));
-        Handover.AddTo(services);
+        ShutdownSequence.AddTo(services);
         if (rules.NeededFormat > 0)
         {
             ServiceFormat.AddTo(services);

@@ -30,7 +30,7 @@ internal interface IHostedWork
     Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation) => Task.FromResult<IEnumerable<string>>([]);
 
     /// <summary>Takes no further work, finishes what it has until the host's timeout, and leaves the rest to other instances.</summary>
-    Task HandOverAsync(CancellationToken hostTimeout);
+    Task DrainAsync(CancellationToken hostTimeout);
 }
 
 /// <summary>What <see cref="IHostedWork.FindRefusalsAsync"/> changes in the cluster. A start asks in this order, until a refusal.</summary>

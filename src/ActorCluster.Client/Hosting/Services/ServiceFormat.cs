@@ -51,7 +51,7 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
         return _problem is { } problem ? [new(PartKind.Worker, Subject, problem)] : [];
     }
 
-    public Task HandOverAsync(CancellationToken hostTimeout) => Task.CompletedTask;
+    public Task DrainAsync(CancellationToken hostTimeout) => Task.CompletedTask;
 
     /// <returns>Null if the node is too old for the request.</returns>
     private static async Task<FormatStatus?> SendAsync(ClusterCalls calls, ApiRequest request, CancellationToken cancellation)

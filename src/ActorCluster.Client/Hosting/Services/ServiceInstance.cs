@@ -12,7 +12,7 @@ namespace ActorCluster.Client.Hosting.Services;
 
 /// <summary>Takes one instance of a named service through its stages, and is its readiness check.</summary>
 internal sealed class ServiceInstance(
-    ServiceIdentity identity, ServiceClaims claims, IEnumerable<IHostedWork> work, InstanceReporter reporter, Handover handover,
+    ServiceIdentity identity, ServiceClaims claims, IEnumerable<IHostedWork> work, InstanceReporter reporter, ShutdownSequence shutdown,
     IEnumerable<ConsumerDefinition> consumers, ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
 {
     /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
@@ -63,12 +63,12 @@ internal sealed class ServiceInstance(
         reporter.BeginStop();
         await Task.Delay(wasReady ? identity.Options.UnreadyDelay : TimeSpan.Zero, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        handover.BeginGrace(identity.Options.RequestGrace, cancellationToken);
+        shutdown.BeginGrace(identity.Options.RequestGrace, cancellationToken);
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await handover.StopAsync(cancellationToken).ConfigureAwait(false);
+        await shutdown.StopAsync(cancellationToken).ConfigureAwait(false);
         await reporter.StopAsync().ConfigureAwait(false);
     }
 

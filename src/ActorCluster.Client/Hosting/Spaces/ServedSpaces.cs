@@ -26,7 +26,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
 
     private readonly ConcurrentDictionary<(string Name, string Incarnation, bool IsPaused), Tenant> _tenants = [];
     private readonly List<Task> _running = [];
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private readonly SemaphoreSlim _questions = new(MaxQuestions);
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _abort = new();
@@ -35,7 +35,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
     private readonly ActorClusterClient _cluster;
     private readonly ClusterCalls _polls;
     private readonly ILogger _log;
-    private readonly Handover _handover;
+    private readonly ShutdownSequence _shutdown;
     private Task? _following;
     private string _digest = "";
     private volatile bool _hasListedAll;
@@ -50,7 +50,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
         }
 
         _cluster = cluster;
-        _handover = services.GetRequiredService<Handover>();
+        _shutdown = services.GetRequiredService<ShutdownSequence>();
         _definitions = [.. definitions.SelectMany(jobs => jobs)];
         _pattern = new(string.Join(',', _definitions.Select(each => $"{each.Spaces}").Distinct()));
         _polls = cluster.Calls.InSpace(null).WithOwnChoice().WithTimeout(PollTimeout);
@@ -82,7 +82,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
 
     public static IServiceCollection AddJobs(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition[]> jobs)
     {
-        if (Handover.TryAdd<ServedSpaces>(services))
+        if (ShutdownSequence.TryAdd<ServedSpaces>(services))
         {
             services.AddHealthChecks().AddCheck<ServedSpaces>(HealthCheck, HealthStatus.Degraded);
         }
@@ -96,9 +96,9 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _handover.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
 
-    public async Task HandOverAsync(CancellationToken hostTimeout)
+    public async Task DrainAsync(CancellationToken hostTimeout)
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await (_following ?? Task.CompletedTask).WaitAsync(hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -109,7 +109,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => _handover.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) => _shutdown.StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -158,20 +158,20 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
                 var hint = cause is ActorClusterException { Code: ErrorCodes.NotFound } ? " (the nodes need release 0.7)" : "";
                 var kind = WorkProblem.CauseOf(cause, otherwise: ProblemCause.Cluster);
                 Report(_stop.IsCancellationRequested ? null : new(kind, $"the spaces cannot be listed: {cause.Message}{hint}"));
-                _polls.MoveOn(_polls.Turn);
+                _polls.MoveOn(_polls.Cursor);
             }
 
             await Task.Delay(PollInterval, _polls.Clock, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _mutex.WaitAsync().ConfigureAwait(false);
         await Task.WhenAll(_running).ConfigureAwait(false);
     }
 
     private async Task PollAsync()
     {
         Activity.Current = null;
-        await _turn.WaitAsync(_stop.Token).ConfigureAwait(false);
+        await _mutex.WaitAsync(_stop.Token).ConfigureAwait(false);
         try
         {
             var path = $"{UsableSpaces.Path}?match={_pattern}&known={_digest}";
@@ -186,7 +186,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
             _hasListedAll |= list.HasLeader;
             if (!list.HasLeader)
             {
-                _polls.MoveOn(_polls.Turn);
+                _polls.MoveOn(_polls.Cursor);
                 return;
             }
 
@@ -196,7 +196,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class SpaceJobRunner(
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(250, 10_000);
 
     /// <summary>A space that takes longer may have no majority, and must not hold up the others.</summary>
-    private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private volatile ISpaceJob? _job;
@@ -105,7 +105,7 @@ internal sealed class SpaceJobRunner(
         try
         {
             asking = job.HasWorkAsync(stop);
-            await ((Task)asking).WaitAsync(LongestTurn, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)asking).WaitAsync(MaxWait, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
         {

@@ -197,18 +197,18 @@ public sealed class KeyLease : IKeyLease
     /// <param name="patience">After this time the next node is asked too. A later answer still counts.</param>
     private async Task RenewWithinAsync(TimeSpan patience)
     {
-        var turn = _calls.Turn;
+        var cursor = _calls.Cursor;
         try
         {
-            await RenewAsync(turn).WaitAsync(patience, CancellationToken.None).ConfigureAwait(false);
+            await RenewAsync(cursor).WaitAsync(patience, CancellationToken.None).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            _calls.MoveOn(turn);
+            _calls.MoveOn(cursor);
         }
     }
 
-    private async Task RenewAsync(int turn)
+    private async Task RenewAsync(int cursor)
     {
         var (asked, request) = (Stopwatch.GetTimestamp(), new LeaseRequest { Id = Id });
         using var useless = CancellationTokenSource.CreateLinkedTokenSource(Ended);
@@ -216,7 +216,7 @@ public sealed class KeyLease : IKeyLease
         try
         {
             var metadata = new GrpcMetadata([(BackgroundHeader, "1")]);
-            var answer = await _calls.NodeAt(turn)
+            var answer = await _calls.NodeAt(cursor)
                 .CallWithMetadataAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, metadata, useless.Token)
                 .ConfigureAwait(false);
             LastFailure = null;
@@ -240,7 +240,7 @@ public sealed class KeyLease : IKeyLease
             LastFailure = (cause as CallFailedException)?.Message ?? LastFailure;
             if (!Ended.IsCancellationRequested)
             {
-                _calls.MoveOn(turn);
+                _calls.MoveOn(cursor);
             }
         }
     }

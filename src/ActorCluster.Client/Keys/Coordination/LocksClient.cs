@@ -49,17 +49,17 @@ public sealed class LocksClient : ILocksClient
     {
         while (true)
         {
-            var turn = calls.Turn;
+            var cursor = calls.Cursor;
             try
             {
                 using var call = await GrpcStream<CampaignResponse>
-                    .OpenAsync(calls.NodeAt(turn), "/v3electionpb.Election/Campaign", request, CampaignResponse.Parser, cancellation)
+                    .OpenAsync(calls.NodeAt(cursor), "/v3electionpb.Election/Campaign", request, CampaignResponse.Parser, cancellation)
                     .ConfigureAwait(false);
                 return (await call.RequireNextAsync(cancellation).ConfigureAwait(false)).Leader;
             }
             catch (CallFailedException failure) when (failure.IsWorthRepeating)
             {
-                calls.MoveOn(turn);
+                calls.MoveOn(cursor);
                 await Task.Delay(RetryAfter, cancellation).ConfigureAwait(false);
             }
         }

@@ -69,7 +69,7 @@ internal sealed class AppendGuard
         }
     }
 
-    public void TurnOn(GuardLevel level, IEnumerable<(string Topic, Type Aggregate)> registered)
+    public void Enable(GuardLevel level, IEnumerable<(string Topic, Type Aggregate)> registered)
     {
         _levelOfHost = level;
         foreach (var (topic, aggregate) in registered)

@@ -6,7 +6,7 @@ namespace ActorCluster.Client.Wire.Routing;
 /// Chooses the endpoint for a request. A frozen node still accepts connections, and a write that was sent to it cannot be repeated
 /// elsewhere. So of several endpoints, one that has just shown a sign of life is chosen, and one without a leader last.
 /// </summary>
-/// <param name="probed">The endpoints to ask for a sign of life; none if calls just go to the endpoint whose turn it is.</param>
+/// <param name="probed">The endpoints to ask for a sign of life; none if calls just go to the endpoint at the cursor.</param>
 internal sealed class EndpointChoice(IReadOnlyList<NodeCalls> probed)
 {
     /// <summary>The header in the answer of <c>/livez</c> by which a node says that it knows no leader.</summary>
@@ -22,31 +22,31 @@ internal sealed class EndpointChoice(IReadOnlyList<NodeCalls> probed)
 
     private volatile SignOfLife? _last;
     private volatile bool _hasBegun;
-    private int _turn;
+    private int _cursor;
 
     /// <summary>Counts up each time that calls move on to the next endpoint.</summary>
-    public int Turn => Volatile.Read(ref _turn);
+    public int Cursor => Volatile.Read(ref _cursor);
 
     public bool Probes => probed.Count > 1;
 
     /// <summary>Whether any attempt has ended yet.</summary>
     public bool HasBegun => _hasBegun;
 
-    public void Answered(int turn) => (_hasBegun, _last) = (true, Probes ? new SignOfLife(turn, Stopwatch.GetTimestamp()) : null);
+    public void Answered(int cursor) => (_hasBegun, _last) = (true, Probes ? new SignOfLife(cursor, Stopwatch.GetTimestamp()) : null);
 
     public void Failed() => _hasBegun = true;
 
     /// <summary>Has calls go to the next endpoint, unless another call has seen to that.</summary>
-    public void MoveOn(int from) => Interlocked.CompareExchange(ref _turn, (from + 1) & int.MaxValue, from);
+    public void MoveOn(int from) => Interlocked.CompareExchange(ref _cursor, (from + 1) & int.MaxValue, from);
 
-    /// <returns>The turn of the endpoint.</returns>
+    /// <returns>The cursor of the endpoint.</returns>
     /// <exception cref="CallFailedException">No endpoint shows a sign of life.</exception>
     public ValueTask<int> ChooseAsync(CancellationToken cancellation)
     {
-        var turn = Turn;
-        return !Probes || (_last is { } last && last.Turn == turn && Stopwatch.GetElapsedTime(last.At) < TrustedFor)
-            ? new ValueTask<int>(turn)
-            : new ValueTask<int>(FindAsync(turn, cancellation));
+        var cursor = Cursor;
+        return !Probes || (_last is { } last && last.Cursor == cursor && Stopwatch.GetElapsedTime(last.At) < TrustedFor)
+            ? new ValueTask<int>(cursor)
+            : new ValueTask<int>(FindAsync(cursor, cancellation));
     }
 
     /// <returns>Null, <see cref="NoLeader"/>, or why there was no sign of life.</returns>
@@ -84,17 +84,17 @@ internal sealed class EndpointChoice(IReadOnlyList<NodeCalls> probed)
         var chosen = living.Task.IsCompleted ? await living.Task
             : leaderless.Task.IsCompleted ? await leaderless.Task
             : throw CallFailedException.Unreachable(string.Join("; ", await problems));
-        Interlocked.CompareExchange(ref _turn, chosen, first);
+        Interlocked.CompareExchange(ref _cursor, chosen, first);
         _last = new SignOfLife(chosen, Stopwatch.GetTimestamp());
         return chosen;
 
-        async Task<string?> ProbeAsync(int turn)
+        async Task<string?> ProbeAsync(int cursor)
         {
-            var problem = await ProblemOfAsync(probed[turn % probed.Count], ended.Token);
-            (problem is null ? living : problem == NoLeader ? leaderless : null)?.TrySetResult(turn);
+            var problem = await ProblemOfAsync(probed[cursor % probed.Count], ended.Token);
+            (problem is null ? living : problem == NoLeader ? leaderless : null)?.TrySetResult(cursor);
             return problem;
         }
     }
 
-    private sealed record SignOfLife(int Turn, long At);
+    private sealed record SignOfLife(int Cursor, long At);
 }

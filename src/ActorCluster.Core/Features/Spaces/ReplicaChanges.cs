@@ -42,7 +42,7 @@ internal static class ReplicaChanges
     /// <param name="members">The latest configuration in the replica's log.</param>
     /// <param name="memberId">The replica's member ID.</param>
     /// <param name="layout">The group's layout, which no longer has the replica.</param>
-    public static bool HasHandedOver(Configuration members, ulong memberId, Layout layout) =>
+    public static bool IsReplaced(Configuration members, ulong memberId, Layout layout) =>
         !Votes(members, memberId) || layout.Replicas.All(replica => Votes(members, replica.MemberId));
 
     private static bool Votes(Configuration members, ulong memberId) => members.Find(memberId) is { } found && members.IsVoter(found.Name);

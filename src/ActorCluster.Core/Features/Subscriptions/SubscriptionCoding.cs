@@ -10,7 +10,7 @@ internal static class SubscriptionCoding
     {
         Put = 1,
         Delete = 2,
-        HandOver = 3,
+        Deliver = 3,
     }
 
     public static ReadOnlyMemory<byte> Encode(SubscriptionOperation operation)
@@ -28,12 +28,12 @@ internal static class SubscriptionCoding
                 Array.ForEach([delete.Topic, delete.Group], writer.Text);
                 writer.Flag(delete.IsOrphan);
                 break;
-            case HandOverEvents handOver:
-                writer.Octet((byte)Verb.HandOver);
-                Array.ForEach([handOver.Topic, handOver.Group], writer.Text);
-                writer.Number(handOver.Generation);
-                writer.Text(handOver.Workflow);
-                writer.List(handOver.Events, WriteHandover);
+            case DeliverEvents deliver:
+                writer.Octet((byte)Verb.Deliver);
+                Array.ForEach([deliver.Topic, deliver.Group], writer.Text);
+                writer.Number(deliver.Generation);
+                writer.Text(deliver.Workflow);
+                writer.List(deliver.Events, WriteEffect);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
@@ -49,7 +49,7 @@ internal static class SubscriptionCoding
         {
             Verb.Put => new PutSubscription(Read(ref reader), reader.Flag()),
             Verb.Delete => new DeleteSubscription(reader.Text(), reader.Text(), reader.Flag()),
-            Verb.HandOver => new HandOverEvents(reader.Text(), reader.Text(), reader.Number(), reader.Text(), reader.List(ReadHandover)),
+            Verb.Deliver => new DeliverEvents(reader.Text(), reader.Text(), reader.Number(), reader.Text(), reader.List(ReadEffect)),
             var other => throw new FormatException($"a change of a subscription has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a subscription has an unknown part");
@@ -80,15 +80,15 @@ internal static class SubscriptionCoding
             };
     }
 
-    private static void WriteHandover(RecordWriter writer, Handover handover)
+    private static void WriteEffect(RecordWriter writer, EventEffect delivered)
     {
-        var (offset, effect, problem) = handover;
+        var (offset, effect, problem) = delivered;
         writer.Number(offset);
         writer.Bytes(effect is null ? [] : WorkflowCoding.Encode(effect).Span);
         writer.Text(problem);
     }
 
-    private static Handover ReadHandover(ref CompactReader reader)
+    private static EventEffect ReadEffect(ref CompactReader reader)
     {
         var (offset, effect) = (reader.Number(), reader.Bytes());
         return new(offset, effect.IsEmpty ? null : WorkflowCoding.Decode(effect), reader.Text());

@@ -75,13 +75,13 @@ internal sealed record DeleteSubscription(string Topic, string Group, bool IsOrp
 /// <param name="Offset">The event.</param>
 /// <param name="Effect">The start or the raised event; null if the event is passed over or has a problem.</param>
 /// <param name="Problem">Why it becomes a dead letter; empty if it does not.</param>
-internal sealed record Handover(long Offset, WorkflowOperation? Effect, string Problem = "");
+internal sealed record EventEffect(long Offset, WorkflowOperation? Effect, string Problem = "");
 
 /// <summary>
 /// Settles events that the leader holds. An effect is applied only if its acknowledgement takes the event out of the group, which happens
 /// once. So a repeated or late copy of this operation changes nothing.
 /// </summary>
-internal sealed record HandOverEvents(string Topic, string Group, long Generation, string Workflow, IReadOnlyList<Handover> Events)
+internal sealed record DeliverEvents(string Topic, string Group, long Generation, string Workflow, IReadOnlyList<EventEffect> Events)
     : SubscriptionOperation(Topic, Group)
 {
     public override Rejection? Check(RuleContext context) => null;
@@ -101,22 +101,22 @@ internal sealed record HandOverEvents(string Topic, string Group, long Generatio
         return new SubscriptionChanged();
     }
 
-    private void ApplyEffect(Handover handover, RuleContext context)
+    private void ApplyEffect(EventEffect delivered, RuleContext context)
     {
-        var result = handover.Effect?.Apply(context);
-        if (result is not null && handover.Effect!.PartOf(result) is { } part)
+        var result = delivered.Effect?.Apply(context);
+        if (result is not null && delivered.Effect!.PartOf(result) is { } part)
         {
-            CommitLinks.Add(context, [new HandledPart(Topic, handover.Offset, Group), part]);
+            CommitLinks.Add(context, [new HandledPart(Topic, delivered.Offset, Group), part]);
         }
     }
 
     /// <summary>Only a missing instance is worth another attempt: its start may be on its way.</summary>
-    private (Settlement Outcome, string Reason) Judge(Handover handover, RuleContext context) => handover switch
+    private (Settlement Outcome, string Reason) Judge(EventEffect delivered, RuleContext context) => delivered switch
     {
-        { Problem: not "" } => (Settlement.DeadLetter, handover.Problem),
+        { Problem: not "" } => (Settlement.DeadLetter, delivered.Problem),
         { Effect: RaiseWorkflowEvent raise } when WorkflowRows.Instance(context.Store, raise.Id) is { } found && found.Name != Workflow =>
             (Settlement.DeadLetter, $"instance '{raise.Id}' is not of workflow '{Workflow}'"),
-        _ when handover.Effect?.Check(context) is { } refused =>
+        _ when delivered.Effect?.Check(context) is { } refused =>
             (refused.Reason == RejectionReason.NotFound ? Settlement.Refuse : Settlement.DeadLetter, refused.Message),
         _ => (Settlement.Acknowledge, ""),
     };

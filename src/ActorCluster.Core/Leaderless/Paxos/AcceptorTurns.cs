@@ -18,7 +18,7 @@ public readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor, int patienceTicks)
 {
-    private readonly Dictionary<string, Turn> _turns = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Reservation> _reservations = new(StringComparer.Ordinal);
 
     /// <summary>In the order in which the turns began. Some have ended since.</summary>
     private readonly Queue<(string Key, Ballot Ballot, long Until)> _begun = new();
@@ -40,7 +40,7 @@ public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor
         while (_begun.TryPeek(out var oldest) && oldest.Until <= _now)
         {
             _begun.Dequeue();
-            End(oldest.Key, turn => turn.Ballot == oldest.Ballot);
+            End(oldest.Key, reserved => reserved.Ballot == oldest.Ballot);
         }
 
         return Taken();
@@ -57,11 +57,11 @@ public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor
                 break;
             case Accept accept:
                 Do(from, accept);
-                End(accept.Key, turn => turn.Ballot <= accept.Ballot);
+                End(accept.Key, reserved => reserved.Ballot <= accept.Ballot);
                 break;
             case Forget forget:
                 Do(from, forget);
-                End(forget.Key, turn => turn.Ballot == forget.Ballot);
+                End(forget.Key, reserved => reserved.Ballot == forget.Ballot);
                 break;
             default:
                 Do(from, message);
@@ -75,7 +75,7 @@ public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor
     public IReadOnlyList<AcceptorAnswer> Lose(NodeId proposer)
     {
         _answers.Clear();
-        foreach (var key in _turns.Where(turn => turn.Value.Ballot.Proposer == proposer).Select(turn => turn.Key).ToList())
+        foreach (var key in _reservations.Where(each => each.Value.Ballot.Proposer == proposer).Select(each => each.Key).ToList())
         {
             End(key, _ => true);
         }
@@ -86,46 +86,46 @@ public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor
     private void Take(Voter from, Prepare prepare)
     {
         HighestRound = Math.Max(HighestRound, prepare.Ballot.Round);
-        if (!_turns.TryGetValue(prepare.Key, out var turn))
+        if (!_reservations.TryGetValue(prepare.Key, out var reserved))
         {
-            _turns[prepare.Key] = turn = new Turn();
+            _reservations[prepare.Key] = reserved = new Reservation();
         }
 
         // A proposer that begins anew gives up what it began before.
-        _waiting -= turn.Waiting.RemoveAll(waiting => waiting.From == from);
-        if (prepare.Ballot <= turn.Ballot)
+        _waiting -= reserved.Waiting.RemoveAll(waiting => waiting.From == from);
+        if (prepare.Ballot <= reserved.Ballot)
         {
             Do(from, prepare);
             return;
         }
 
-        turn.Waiting.Add((from, prepare));
+        reserved.Waiting.Add((from, prepare));
         _waiting++;
         End(prepare.Key, current => current.Ballot.Proposer == prepare.Ballot.Proposer || current.Ballot == Ballot.Zero);
     }
 
     /// <summary>Ends a register's turn, if it is this one. The next begins with the lowest ballot that can still be promised.</summary>
-    private void End(string key, Func<Turn, bool> isOver)
+    private void End(string key, Func<Reservation, bool> isOver)
     {
-        if (!_turns.TryGetValue(key, out var turn) || !isOver(turn))
+        if (!_reservations.TryGetValue(key, out var reserved) || !isOver(reserved))
         {
             return;
         }
 
-        while (turn.Waiting.Count > 0)
+        while (reserved.Waiting.Count > 0)
         {
-            var next = turn.Waiting.MinBy(waiting => waiting.Prepare.Ballot);
-            turn.Waiting.Remove(next);
+            var next = reserved.Waiting.MinBy(waiting => waiting.Prepare.Ballot);
+            reserved.Waiting.Remove(next);
             _waiting--;
             if (Do(next.From, next.Prepare).SendAfterPersist is [Promise])
             {
-                turn.Ballot = next.Prepare.Ballot;
-                _begun.Enqueue((key, turn.Ballot, _now + patienceTicks));
+                reserved.Ballot = next.Prepare.Ballot;
+                _begun.Enqueue((key, reserved.Ballot, _now + patienceTicks));
                 return;
             }
         }
 
-        _turns.Remove(key);
+        _reservations.Remove(key);
     }
 
     private AcceptorOutput Do(Voter from, AcceptorMessage message)
@@ -138,7 +138,7 @@ public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor
     private IReadOnlyList<AcceptorAnswer> Taken() => _answers.Count == 0 ? [] : [.. _answers];
 
     /// <summary>The proposal that a register waits for, and the proposers that wait for their turn after it.</summary>
-    private sealed class Turn
+    private sealed class Reservation
     {
         public Ballot Ballot { get; set; } = Ballot.Zero;
 

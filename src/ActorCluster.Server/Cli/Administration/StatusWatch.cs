@@ -36,9 +36,9 @@ internal sealed class StatusWatch(ClusterCalls client, bool asJson)
     {
         var limit = client.Timeout ?? AnswerWithin;
         List<string> errors = [];
-        for (; errors.Count < client.Count; client.MoveOn(client.Turn))
+        for (; errors.Count < client.Count; client.MoveOn(client.Cursor))
         {
-            var node = client.NodeAt(client.Turn).WithTimeout(null);
+            var node = client.NodeAt(client.Cursor).WithTimeout(null);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             patience.CancelAfter(limit);
             try

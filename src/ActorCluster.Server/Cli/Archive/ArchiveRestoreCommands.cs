@@ -65,12 +65,12 @@ internal static class ArchiveRestoreCommands
             if (point is { Index: null, UnixMs: null })
             {
                 // The seal fixes the end. An earlier point is restored first, so that a wrong one leaves production running.
-                await Handover.ToRestoreAsync(catalog, isPromotion: false, stop);
+                await ProductionSwitch.ToRestoreAsync(catalog, isPromotion: false, stop);
                 catalog = await ArchiveCatalog.ReadAsync(store, source, stop);
             }
 
             var printout = await RestoreClusterAsync(
-                parsed, catalog, point, () => Handover.ToRestoreAsync(catalog, isPromotion: false, stop), stop);
+                parsed, catalog, point, () => ProductionSwitch.ToRestoreAsync(catalog, isPromotion: false, stop), stop);
             Warn(OldPrimary);
             return printout;
         });
@@ -101,7 +101,7 @@ internal static class ArchiveRestoreCommands
             Func<Task<Takeover>>? takeOver = null;
             if (listed.Production.IsKnown ? listed.Production.Cluster == id : listed.HasOnly(id))
             {
-                var takeover = await Handover.ToRestoreAsync(catalog, isPromotion: true, stop);
+                var takeover = await ProductionSwitch.ToRestoreAsync(catalog, isPromotion: true, stop);
                 takeOver = () => Task.FromResult(takeover);
             }
             else

@@ -23,8 +23,8 @@ internal static class ProductionCommand
                 throw new FormatException("name a cluster from 'archive list' with --history");
             }
 
-            ConfirmEnd(parsed, Handover.PredecessorsIn(catalog));
-            await Handover.ToRunningAsync(catalog, stop);
+            ConfirmEnd(parsed, ProductionSwitch.PredecessorsIn(catalog));
+            await ProductionSwitch.ToRunningAsync(catalog, stop);
             return Printout.Done($"cluster {cluster.Id} is production");
         });
     }

@@ -26,7 +26,7 @@ internal sealed class StatusFeature : ServedFeature
             BackupAges.Merge([.. features.Select(feature => feature.Copies(replica))])));
         replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {
-            SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),
+            SagaDefinitions = replica.Control.IsAside ? null : SagaLeaderChoice.DefinitionsOf(replica.SagaService.Registry),
             Projections = replica.Positions.Initial,
             HoldsFormat = replica.Node.Settings.HoldsLogFormat,
             Zone = replica.Node.Settings.Spaces.Zone,

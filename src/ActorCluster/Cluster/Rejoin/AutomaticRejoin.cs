@@ -63,8 +63,8 @@ internal sealed class AutomaticRejoin(NodeSettings settings, NodeFault fault, St
             var (self, id) = (settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
             var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}") { MayAdd = IsEmpty };
             var others = await OthersAsync(system);
-            request = await AskInTurnAsync(system, others, request, RejoinAdmission.Question.Timeout, FindTimeout);
-            return request.Problem ?? (await AskInTurnAsync(system, others, request, ReplaceReplyTimeout, ReplaceTimeout)).Problem;
+            request = await AskEachAsync(system, others, request, RejoinAdmission.Question.Timeout, FindTimeout);
+            return request.Problem ?? (await AskEachAsync(system, others, request, ReplaceReplyTimeout, ReplaceTimeout)).Problem;
         }
         finally
         {
@@ -73,7 +73,7 @@ internal sealed class AutomaticRejoin(NodeSettings settings, NodeFault fault, St
     }
 
     /// <summary>Returns the first reply without a problem, or else the request with the last problem.</summary>
-    private async Task<RejoinRequest> AskInTurnAsync(
+    private async Task<RejoinRequest> AskEachAsync(
         ActorSystem system, Queue<Address> others, RejoinRequest request, TimeSpan replyTimeout, TimeSpan timeout)
     {
         var question = RejoinAdmission.Question with { Timeout = replyTimeout };

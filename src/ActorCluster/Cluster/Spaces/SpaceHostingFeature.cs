@@ -135,8 +135,8 @@ internal sealed class SpaceHostingFeature : Feature
         {
             Archive = replica.Services.Find<IArchiveBacklog>(),
         };
-        var handover = new LeaderHandover(replica.Name, node.Beats, replica.Control, replica.UpkeepTime);
-        var moves = new GroupMoves(hosted, node.Plan, node.Default.Group, replica.View, replica.MemberChanges, handover, replica.Formats);
+        var transfer = new LeadershipTransfer(replica.Name, node.Beats, replica.Control, replica.UpkeepTime);
+        var moves = new GroupMoves(hosted, node.Plan, node.Default.Group, replica.View, replica.MemberChanges, transfer, replica.Formats);
         var duties = new GroupDuties(
             hosted, work, replica.Background.Add(moves.Declaration), () => running.LeaderWarnings.Concat(OwnWarningsOf(replica)),
             BackupRestore.PathOf(replica.Settings), replica.UpkeepTime, Logging.GetLogger(node.System, typeof(GroupDuties)));

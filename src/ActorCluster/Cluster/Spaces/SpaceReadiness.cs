@@ -38,7 +38,7 @@ internal sealed class SpaceReadiness(NodeId self, PlanView plans, HostedSpaces h
     /// <returns>The spaces that are still awaited.</returns>
     public IReadOnlyList<Space> Update()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         if (!plans.IsConfirmed)
         {
             return [];

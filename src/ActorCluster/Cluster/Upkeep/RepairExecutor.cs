@@ -96,13 +96,13 @@ internal sealed class RepairExecutor(
 
     private T Ask<T>(Func<RepairPlanner, T> ask)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         return ask(_planner);
     }
 
     private void Tell(Action<RepairPlanner> tell)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         var before = _planner.Damage;
         tell(_planner);
         _shown.Show(_planner.Damage);

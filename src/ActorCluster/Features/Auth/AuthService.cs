@@ -25,7 +25,7 @@ internal sealed class AuthService(
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
 
     public static void Declare(GrpcRoutes<AuthService> auth)
     {
@@ -219,7 +219,7 @@ internal sealed class AuthService(
     private async Task<ResponseHeader> ChangeKeepingRootAsync(ChangeAuth change, ServerCallContext context)
     {
         await ReadAsync(context); // Without a majority all callers fail here together, and not one after the other.
-        await _turn.WaitAsync(context.CancellationToken);
+        await _mutex.WaitAsync(context.CancellationToken);
         try
         {
             var (state, _) = await ReadAsync(context);
@@ -229,13 +229,13 @@ internal sealed class AuthService(
                 RequireLoginOfRoot(state.Users.Where(each => each.Key != change.User).Select(each => each.Value));
             }
 
-            // A caller who gives up must not free the turn.
+            // A caller who gives up must not release the mutex.
             var answer = await replica.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
             return headers.Of(answer.EnsureSuccess());
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class StreamClaims(IPeerCalls peers, TimeProvider time)
         ImmutableDictionary<(string Topic, string Key), (long Decider, DateTimeOffset Until)>.Empty;
 
     /// <summary>Waits while another client has claimed the stream. If the claim has a time, it then holds at all members.</summary>
-    public async ValueTask TakeTurnAsync(Claim own, CancellationToken cancellation)
+    public async ValueTask AdmitAsync(Claim own, CancellationToken cancellation)
     {
         for (var waits = 0; waits < MaxWaits && TimeLeftOfOther(own) is { Ticks: > 0 } left; waits++)
         {

@@ -105,7 +105,7 @@ internal sealed class SagasFeature : ServedFeature
             });
         }
 
-        replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, HandoverOf(replica).RunAsync));
+        replica.Background.Add(new("the choice of a leader for stranded sagas", TaskRole.Leader, LeaderChoiceOf(replica).RunAsync));
     }
 
     private static CodeCalls CallsOf(Replica replica, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
@@ -124,7 +124,7 @@ internal sealed class SagasFeature : ServedFeature
         return calls;
     }
 
-    private static SagaHandover HandoverOf(Replica replica) =>
+    private static SagaLeaderChoice LeaderChoiceOf(Replica replica) =>
         new(replica.SagaService, replica.View, replica.Group, replica.PeerCalls, replica.Control, replica.UpkeepTime, replica.Scope.Log);
 }
 

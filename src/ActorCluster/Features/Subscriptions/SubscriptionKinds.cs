@@ -28,7 +28,7 @@ internal sealed class SubscriptionKinds : IOperationSet
             Group = (put.Topic, put.Group),
             Heap = new(HeapKind.Subscriptions, SubscriptionTable.Rows.RowBytes),
         },
-        HandOverEvents batch => batch.Events.Any(each => each.Effect is not null)
+        DeliverEvents batch => batch.Events.Any(each => each.Effect is not null)
             ? Data with { Throttling = Throttling.ExemptsCommand }
             : FreesSpace,
         DeleteSubscription => FreesSpace,

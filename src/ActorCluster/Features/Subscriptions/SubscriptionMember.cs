@@ -74,7 +74,7 @@ internal sealed class SubscriptionMember(IReplica replica, GroupCalls calls, Fun
                     return;
                 }
 
-                await HandOverAsync(current, received, cancellation);
+                await DeliverAsync(current, received, cancellation);
                 _heldUp.TryRemove((topic, group), out _);
             }
         }
@@ -88,18 +88,18 @@ internal sealed class SubscriptionMember(IReplica replica, GroupCalls calls, Fun
         }
     }
 
-    private Task HandOverAsync(Subscription subscription, Received received, CancellationToken cancellation)
+    private Task DeliverAsync(Subscription subscription, Received received, CancellationToken cancellation)
     {
         var (users, (topic, group, _, workflow)) = (auth.Current.State, subscription);
         var denied = OwnerRights.Problem(users, subscription.Owner, KeyAccess.Read, $"+topics/{topic}")
             ?? OwnerRights.Problem(users, subscription.Owner, KeyAccess.Write, $"+workflows/{workflow}");
-        var events = received.Events.Select(each => HandoverOf(subscription, each.Event, denied));
+        var events = received.Events.Select(each => EffectOf(subscription, each.Event, denied));
         return received.Events.Count == 0
             ? Task.CompletedTask
-            : SubmitAsync(new HandOverEvents(topic, group, received.Generation, workflow, [.. events]), cancellation);
+            : SubmitAsync(new DeliverEvents(topic, group, received.Generation, workflow, [.. events]), cancellation);
     }
 
-    private Handover HandoverOf(Subscription subscription, Event source, string? denied)
+    private EventEffect EffectOf(Subscription subscription, Event source, string? denied)
     {
         var offset = source.Offset.Value;
         if (subscription.EventType.Length > 0 && subscription.EventType != source.Type)
@@ -125,7 +125,7 @@ internal sealed class SubscriptionMember(IReplica replica, GroupCalls calls, Fun
     }
 
     /// <summary>Splits a batch that is too large for one entry. While the cluster is full, it receives nothing more.</summary>
-    private async Task SubmitAsync(HandOverEvents batch, CancellationToken cancellation)
+    private async Task SubmitAsync(DeliverEvents batch, CancellationToken cancellation)
     {
         while (true)
         {

@@ -19,7 +19,7 @@ public sealed class ClusterTestClock
 
     private readonly TestTime _time;
     private readonly IServiceProvider _services;
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private readonly HashSet<string> _blocked = [];
     private Dictionary<string, long> _unfinishedSince = [];
     private bool? _allowsStuck;
@@ -90,7 +90,7 @@ public sealed class ClusterTestClock
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(time, DateTimeOffset.MaxValue.AddYears(-1) - Now);
         using var unscoped = Client.SpaceScope.Replace(null);
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await _mutex.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             _time.BeginAdvance();
@@ -117,7 +117,7 @@ public sealed class ClusterTestClock
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 

@@ -88,7 +88,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
                 Go();
                 break;
-            case TurnDue:
+            case WaitDue:
                 Do(_turns.Tick(Now()));
                 Go();
                 break;
@@ -164,9 +164,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private void Go()
     {
         WriteWaiting();
-        if (_turns.IsWaiting && !Timers.IsTimerActive(nameof(TurnDue)))
+        if (_turns.IsWaiting && !Timers.IsTimerActive(nameof(WaitDue)))
         {
-            Timers.StartSingleTimer(nameof(TurnDue), new TurnDue(), RegistersActor.Tick);
+            Timers.StartSingleTimer(nameof(WaitDue), new WaitDue(), RegistersActor.Tick);
         }
     }
 

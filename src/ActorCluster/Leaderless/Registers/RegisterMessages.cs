@@ -57,7 +57,7 @@ internal sealed record AcceptorWork(Voter From, IReadOnlyList<AcceptorMessage> M
 internal sealed record ProposerLost(NodeId Name) : INoSerializationVerificationNeeded;
 
 /// <summary>For this node's acceptor, from itself: some proposer has waited for a tick.</summary>
-internal sealed record TurnDue : INoSerializationVerificationNeeded;
+internal sealed record WaitDue : INoSerializationVerificationNeeded;
 
 /// <summary>From this node's acceptor; what it says is on disk.</summary>
 /// <param name="To">The proposer's node.</param>

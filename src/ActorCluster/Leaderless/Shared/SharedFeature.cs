@@ -40,7 +40,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
     };
 
     public async Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving) =>
-        replica.SharedParts is { } parts && await new SharedTransfer(parts, replica.System).HandOverAsync(leaving) is { } problem
+        replica.SharedParts is { } parts && await new SharedTransfer(parts, replica.System).SpreadFromAsync(leaving) is { } problem
             ? new(problem)
             : null;
 

@@ -57,7 +57,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
 
     /// <summary>Before a member is removed, the others that answer get all that any of them or that member has.</summary>
     /// <returns>Why the member must stay for now; null if it may go.</returns>
-    public async Task<string?> HandOverAsync(NodeId leaving)
+    public async Task<string?> SpreadFromAsync(NodeId leaving)
     {
         // Members that use shared data say so every few seconds, and then a founder has a file too.
         if (parts.IsFounder && !parts.IsMissing && !File.Exists(parts.File))

@@ -84,7 +84,7 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure, TimeP
 
     public void Measure()
     {
-        using var turn = _measuring.EnterScope();
+        using var locked = _measuring.EnterScope();
         var (total, unused) = measure() ?? new(long.MaxValue, long.MaxValue);
         var reserve = ReserveOf(total);
         unused -= 2 * BytesInFlight();

@@ -138,7 +138,7 @@ internal sealed class Logins(Passwords passwords, Tokens tokens, ProviderTokens?
 
         var hash = state.Users.TryGetValue(user, out var found) ? found.PasswordHash : default;
         var attempt = Convert.ToHexString(SHA256.HashData([.. digest, .. SHA256.HashData(hash.Span), .. Encoding.UTF8.GetBytes(user)]));
-        return (_refused.ContainsKey(attempt) ? null : await passwords.InTurnAsync(() => Remembered() ?? Verify(), cancellation))
+        return (_refused.ContainsKey(attempt) ? null : await passwords.ThrottleAsync(() => Remembered() ?? Verify(), cancellation))
             ?? throw AccessRefusedException.WrongPassword();
 
         Login? Remembered() => _verified.TryGetValue(user, out var last)

@@ -13,7 +13,7 @@ internal sealed class Passwords(int cost)
     private const int MaxBytes = 72;
 
     // Hashing gets half of the processors at most, and no thread of the pool: a flood of logins must not delay heartbeats.
-    private readonly SemaphoreSlim _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly SemaphoreSlim _slots = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <param name="password">The password itself.</param>
     /// <param name="hashed">If the password is empty, this may be its hash in base64.</param>
@@ -29,11 +29,11 @@ internal sealed class Passwords(int cost)
         }
 
         return Encoding.UTF8.GetByteCount(password) <= MaxBytes
-            ? Encoding.ASCII.GetBytes(await InTurnAsync(() => Bcrypt.HashPassword(password, cost), cancellation))
+            ? Encoding.ASCII.GetBytes(await ThrottleAsync(() => Bcrypt.HashPassword(password, cost), cancellation))
             : throw new GrpcException(GrpcStatusCode.InvalidArgument, $"bcrypt: password length exceeds {MaxBytes} bytes");
     }
 
-    /// <summary>Whether a password has this hash. To be called through <see cref="InTurnAsync"/>.</summary>
+    /// <summary>Whether a password has this hash. To be called through <see cref="ThrottleAsync"/>.</summary>
     public bool Matches(string password, ReadOnlySpan<byte> hash)
     {
         if (BcryptHash.IsSupported(hash) && Encoding.UTF8.GetByteCount(password) <= MaxBytes)
@@ -46,16 +46,16 @@ internal sealed class Passwords(int cost)
         return false;
     }
 
-    public async Task<T> InTurnAsync<T>(Func<T> work, CancellationToken cancellation)
+    public async Task<T> ThrottleAsync<T>(Func<T> work, CancellationToken cancellation)
     {
-        await _turns.WaitAsync(cancellation);
+        await _slots.WaitAsync(cancellation);
         try
         {
             return await Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
         {
-            _turns.Release();
+            _slots.Release();
         }
     }
 }

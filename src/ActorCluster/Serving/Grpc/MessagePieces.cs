@@ -56,14 +56,14 @@ internal sealed class MessagePieces
     /// <summary>Adds up sizes that are read from the store. It yields its thread now and then, because actors share the pool.</summary>
     public static async ValueTask<long> SumAsync(IEnumerable<int> sizes, CancellationToken cancellationToken)
     {
-        const int BytesPerTurn = 256 << 10;
-        var (bytes, yieldAt) = (0L, (long)BytesPerTurn);
+        const int BytesPerYield = 256 << 10;
+        var (bytes, yieldAt) = (0L, (long)BytesPerYield);
         foreach (var size in sizes)
         {
             if ((bytes += size) >= yieldAt)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                yieldAt = bytes + BytesPerTurn;
+                yieldAt = bytes + BytesPerYield;
                 await Task.Yield();
             }
         }

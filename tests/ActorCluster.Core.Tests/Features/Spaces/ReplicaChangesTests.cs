@@ -10,12 +10,12 @@ public sealed class ReplicaChangesTests
     [InlineData("1,2,3", false)] // It was down during the move.
     [InlineData("1,2,3,4", true)]
     [InlineData("2,3,4", true)]
-    public void A_replica_has_handed_over_only_if_its_log_shows_the_end_of_the_move(string voters, bool hasHandedOver)
+    public void A_replica_has_handed_over_only_if_its_log_shows_the_end_of_the_move(string voters, bool isReplaced)
     {
         var members = new Configuration(voters.Split(',').Select(id => new MemberInfo(new($"n{id}"), ulong.Parse(id))));
         var layout = Layout.None with { Replicas = [new(new("n2"), 2), new(new("n3"), 3), new(new("n4"), 4)] };
 
-        Assert.Equal(hasHandedOver, ReplicaChanges.HasHandedOver(members, 1, layout));
+        Assert.Equal(isReplaced, ReplicaChanges.IsReplaced(members, 1, layout));
     }
 
     [Fact]

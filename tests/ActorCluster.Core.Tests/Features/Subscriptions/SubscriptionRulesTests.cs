@@ -77,11 +77,11 @@ public sealed class SubscriptionRulesTests
 
     private void Publish(params string[] keys) => Apply(new Publish("t", [.. keys.Select(key => new NewEvent("e", key, default))]));
 
-    private HandOverEvents Receive()
+    private DeliverEvents Receive()
     {
         var received = (Received)Apply(new ReceiveEvents("t", "g", Subscription.Member, 10));
         var events = received.Events.Select(each => each.Event)
-            .Select(each => new Handover(each.Offset.Value, new RaiseWorkflowEvent(each.Key, "e", "1")));
+            .Select(each => new EventEffect(each.Offset.Value, new RaiseWorkflowEvent(each.Key, "e", "1")));
         return new("t", "g", received.Generation, "w", [.. events]);
     }
 

@@ -65,7 +65,7 @@ public sealed class ArchiveRestoreTests : IDisposable
         successor.Commit(Index("t"));
         successor.Commit(Erase("t", "ann"));
         await successor.WriteBaseAsync();
-        await Handover.ToRunningAsync(await ArchiveCatalog.ReadAsync(_log.History.Store, "c2", default), default);
+        await ProductionSwitch.ToRunningAsync(await ArchiveCatalog.ReadAsync(_log.History.Store, "c2", default), default);
 
         Assert.False(HasSecret(await _log.RestoreAsync(new())));
     }

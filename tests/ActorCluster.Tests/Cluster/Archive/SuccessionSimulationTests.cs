@@ -212,7 +212,7 @@ public sealed class SuccessionSimulationTests
         {
             var catalog = await ArchiveCatalog.ReadAsync(isPromotion ? new MirroredStore(_bucket, _folder) : _bucket, null, default);
             using var early = _bug == Bug.RestoreBeforeSeal ? await RestoreAsync(catalog, _sites[0]) : null;
-            var takeover = await Handover.ToRestoreAsync(catalog, isPromotion, default);
+            var takeover = await ProductionSwitch.ToRestoreAsync(catalog, isPromotion, default);
             using var restored = await RestoreAsync(await ArchiveCatalog.ReadAsync(catalog.Store, takeover.Source, default), _sites[0]);
             Found(takeover.Source, (early ?? restored).Index).Takeover = takeover with { IsAutomatic = _random.Next(2) == 0 };
             _lastTakeover = takeover;

@@ -259,8 +259,8 @@ public sealed class TimelineTests
     {
         _rig.Must(To("t", count: 2));
         var received = (Received)_rig.Apply(new ReceiveEvents("t", "g", Subscription.Member, 2)).Results[0];
-        Handover[] both = [new(1, new StartWorkflow("w", "flow", null)), new(2, new RaiseWorkflowEvent("w", "paid", null))];
-        _rig.Must(new HandOverEvents("t", "g", received.Generation, "flow", both));
+        EventEffect[] both = [new(1, new StartWorkflow("w", "flow", null)), new(2, new RaiseWorkflowEvent("w", "paid", null))];
+        _rig.Must(new DeliverEvents("t", "g", received.Generation, "flow", both));
         Assert.Equal(
             ["event t #1", ".group g done", "..commit", "...*workflow flow w pending", "....signal paid from t #2"],
             await OfWorkflowAsync("w"));

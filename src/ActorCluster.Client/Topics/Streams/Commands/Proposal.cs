@@ -21,7 +21,7 @@ internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task
     /// <summary>Whether another command waits for the state that this one leaves.</summary>
     public bool HasSuccessor { get; init; }
 
-    /// <summary>Whether the turn waits for a decision that does not complete synchronously.</summary>
+    /// <summary>Whether the batch waits for a decision that does not complete synchronously.</summary>
     public bool AwaitsDecision { get; init; }
 }
 

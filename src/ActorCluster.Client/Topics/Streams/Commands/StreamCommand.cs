@@ -7,7 +7,7 @@ using P = ActorCluster.Client.Wire.Topics;
 namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>
-/// One call of <c>UpdateAsync</c>. It waits for its turn, decides in its caller's flow, and returns or throws only after the state that it
+/// One call of <c>UpdateAsync</c>. It waits in line, decides in its caller's flow, and returns or throws only after the state that it
 /// saw is stored. If that state never is, it decides again.
 /// </summary>
 /// <param name="calls">Pinned to the stream's space.</param>

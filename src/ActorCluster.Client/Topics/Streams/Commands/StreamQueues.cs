@@ -8,19 +8,19 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 internal readonly record struct StreamName(string? Space, string Topic, string Key);
 
 /// <summary>
-/// Lines up a client's decisions, stream by stream. The commands that arrive during a turn share a later one, so each command's load begins
-/// after its arrival. A commit gets a turn of its own from its first conflict on: otherwise 100 commits that load one product would each
-/// lose 50 times on average. The expected version keeps them correct in any case, so a turn may end early. Thread-safe.
+/// Lines up a client's decisions, stream by stream. The commands that arrive during a batch share a later one, so each command's load
+/// begins after its arrival. A commit holds the stream alone from its first conflict on: otherwise 100 commits that load one product would
+/// each lose 50 times on average. The expected version keeps them correct in any case, so a hold may end early. Thread-safe.
 /// </summary>
 internal sealed class StreamQueues
 {
     /// <summary>A commit's code that hangs holds up the others only for this long.</summary>
-    private static readonly TimeSpan MaxTurn = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<StreamName, Line> _lines = [];
 
-    /// <summary>The turns that have not begun. Work that is bound to one incarnation of a space shares none with other callers.</summary>
+    /// <summary>The batches that have not begun. Work that is bound to one incarnation of a space shares none with other callers.</summary>
     private readonly Dictionary<(AggregateKey Stream, Incarnation? Required), object> _open = [];
 
     /// <summary>Names this client to the nodes, which let its loads pass its own claims.</summary>
@@ -28,25 +28,25 @@ internal sealed class StreamQueues
 
     public static StreamQueues Of(ClusterCalls calls) => calls.State.Get<StreamQueues>();
 
-    /// <summary>Adds a command to its stream's next turn, which begins at once if the stream is idle. The calls must be pinned.</summary>
+    /// <summary>Adds a command to its stream's next batch, which begins at once if the stream is idle. The calls must be pinned.</summary>
     public void Join<T>(ClusterCalls calls, string topic, string key, Ticket<T> ticket)
         where T : class
     {
         var lane = (AggregateKey.Of<T>(calls, topic, key), calls.Required);
-        Turn<T> turn;
+        CommandBatch<T> batch;
         lock (_gate)
         {
-            if (_open.GetValueOrDefault(lane) is Turn<T> open)
+            if (_open.GetValueOrDefault(lane) is CommandBatch<T> open)
             {
                 open.Add(ticket);
                 return;
             }
 
-            _open[lane] = turn = new(calls, topic, key);
-            turn.Add(ticket);
+            _open[lane] = batch = new(calls, topic, key);
+            batch.Add(ticket);
         }
 
-        // A turn's requests belong to the flow of its first command.
+        // A batch's requests belong to the flow of its first command.
         _ = RunAsync(Join(new(calls.Space, topic, key), commits: 0));
 
         async Task RunAsync(Line line)
@@ -57,12 +57,12 @@ internal sealed class StreamQueues
                 _open.Remove(lane);
             }
 
-            await turn.RunAsync(line.Pace, () => line.Members > 1).ConfigureAwait(false);
+            await batch.RunAsync(line.Pace, () => line.Members > 1).ConfigureAwait(false);
             Leave(line, commits: 0).Release();
         }
     }
 
-    /// <summary>Whether commits take turns at one of these streams now.</summary>
+    /// <summary>Whether commits queue at one of these streams now.</summary>
     public bool IsBusy(List<StreamName> streams)
     {
         lock (_gate)
@@ -71,10 +71,10 @@ internal sealed class StreamQueues
         }
     }
 
-    /// <summary>Waits for a commit's turn at each stream. All commits take their streams in one order, so they cannot deadlock.</summary>
+    /// <summary>Waits until a commit holds each stream. All commits take their streams in one order, so they cannot deadlock.</summary>
     /// <param name="streams">The streams.</param>
-    /// <param name="clock">Ends the turn at each stream after <see cref="MaxTurn"/>.</param>
-    /// <param name="end">Ends the wait and the turn.</param>
+    /// <param name="clock">Ends the hold of each stream after <see cref="MaxHold"/>.</param>
+    /// <param name="end">Ends the wait and the hold.</param>
     public async Task EnterAsync(IEnumerable<StreamName> streams, TimeProvider clock, CancellationToken end)
     {
         var ordered = streams.Distinct()
@@ -92,7 +92,7 @@ internal sealed class StreamQueues
                 throw;
             }
 
-            var held = new CancellationTokenSource(MaxTurn, clock);
+            var held = new CancellationTokenSource(MaxHold, clock);
             held.Token.Register(() => Leave(line, commits: 1).Release());
             end.Register(held.Cancel);
         }
@@ -130,9 +130,9 @@ internal sealed class StreamQueues
 
         public SemaphoreSlim Head { get; } = new(initialCount: 1);
 
-        public TurnPace Pace { get; } = new();
+        public AppendPace Pace { get; } = new();
 
-        /// <summary>The running turn, and those that wait.</summary>
+        /// <summary>The running batch or commit, and those that wait.</summary>
         public int Members { get; set; }
 
         /// <summary>How many of them belong to commits.</summary>

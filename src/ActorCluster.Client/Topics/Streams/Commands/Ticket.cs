@@ -1,8 +1,8 @@
 namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>
-/// A command's place in a <see cref="Turn{T}"/>, for one decision. The turn offers a state, and the caller decides in its own flow and
-/// hands in the result.
+/// A command's place in a <see cref="CommandBatch{T}"/>, for one decision. The batch offers a state, and the caller decides in its own
+/// flow and hands in the result.
 /// </summary>
 /// <param name="number">Which of the command's decisions this is, from 1.</param>
 /// <param name="hold">The extra time for a decision that was too slow before; zero for any other.</param>
@@ -11,7 +11,7 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 internal sealed class Ticket<T>(int number, TimeSpan hold, TimeSpan claim, CancellationToken cancellation)
     where T : class
 {
-    /// <summary>The caller continues on another thread, so a decision that blocks cannot block the turn.</summary>
+    /// <summary>The caller continues on another thread, so a decision that blocks cannot block the batch.</summary>
     private readonly TaskCompletionSource<Basis<T>?> _offer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private readonly TaskCompletionSource<Proposal?> _decision = new();
@@ -27,8 +27,8 @@ internal sealed class Ticket<T>(int number, TimeSpan hold, TimeSpan claim, Cance
 
     public CancellationToken Cancellation => cancellation;
 
-    /// <summary>Waits for the command's turn. After that, the caller must call <see cref="TryHandIn"/>.</summary>
-    /// <returns>Null if the command must join the next turn.</returns>
+    /// <summary>Waits for the command's batch. After that, the caller must call <see cref="TryHandIn"/>.</summary>
+    /// <returns>Null if the command must join the next batch.</returns>
     public async Task<Basis<T>?> WaitAsync()
     {
         try
@@ -43,7 +43,7 @@ internal sealed class Ticket<T>(int number, TimeSpan hold, TimeSpan claim, Cance
     }
 
     /// <param name="proposal">Null if there is nothing to append.</param>
-    /// <returns>False if the turn has gone on without this decision.</returns>
+    /// <returns>False if the batch has gone on without this decision.</returns>
     public bool TryHandIn(Proposal? proposal) => _decision.TrySetResult(proposal);
 
     /// <returns>Null if the command has no events, has given up, or takes too long.</returns>

@@ -236,7 +236,7 @@ internal sealed partial class ConsumerGroup
                 continue;
             }
 
-            if (TryHandOver(open, found, member))
+            if (TryPassOn(open, found, member))
             {
                 continue;
             }

@@ -142,7 +142,7 @@ internal sealed partial class ConsumerGroup
     }
 
     /// <summary>Leaves an event to another member if it does not suit this one. It waits if only absent members want it.</summary>
-    private bool TryHandOver(OpenEvent open, Event found, GroupMember member)
+    private bool TryPassOn(OpenEvent open, Event found, GroupMember member)
     {
         var suited = Interests.AreMixed ? Interests.SuitedTo(found) : null;
         if (suited is null || suited.Contains(member.Name))

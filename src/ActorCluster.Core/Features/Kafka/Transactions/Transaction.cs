@@ -36,7 +36,7 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
     public ProducerEpoch Previous { get; init; } = ProducerEpoch.None;
 
     /// <summary>The last entry that began or ended a transaction; 0 until this epoch's first has ended.</summary>
-    public long TurnIndex { get; init; }
+    public long BoundaryIndex { get; init; }
 
     /// <summary>The same for offsets, which come over another connection: the last entry that staged, discarded or missed any.</summary>
     public long OffsetsIndex { get; init; }
@@ -49,7 +49,7 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
 
     public bool IsOpen => State == TransactionState.Ongoing;
 
-    public bool HasTimedOut => State == TransactionState.CompleteAbort && Previous != ProducerEpoch.None && TurnIndex == 0;
+    public bool HasTimedOut => State == TransactionState.CompleteAbort && Previous != ProducerEpoch.None && BoundaryIndex == 0;
 
     /// <summary>When it times out, or is forgotten.</summary>
     public long DueUnixMs => SinceUnixMs + (IsOpen ? TimeoutMs : KeepIdleMs);
@@ -59,7 +59,7 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
         State = (TransactionState)row.Number(),
         SinceUnixMs = row.Number(),
         Previous = new(row.Number(), (int)row.Number()),
-        TurnIndex = row.Number(),
+        BoundaryIndex = row.Number(),
         OffsetsIndex = row.Number(),
         TimerUnixMs = row.Number(),
         AbortIndex = row.Number(),
@@ -67,7 +67,7 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
 
     public long[] Encode() =>
     [
-        Producer.Id, Producer.Epoch, TimeoutMs, (int)State, SinceUnixMs, Previous.Id, Previous.Epoch, TurnIndex, OffsetsIndex, TimerUnixMs,
-        AbortIndex,
+        Producer.Id, Producer.Epoch, TimeoutMs, (int)State, SinceUnixMs, Previous.Id, Previous.Epoch, BoundaryIndex, OffsetsIndex,
+        TimerUnixMs, AbortIndex,
     ];
 }

@@ -79,7 +79,7 @@ internal sealed record ExtendTransaction(TransactionSender Sender, IReadOnlyList
 {
     protected override TransactionOutcome ChangeOwn(Transaction transaction, RuleContext context)
     {
-        if (!transaction.IsOpen && Sender.SeenIndex < transaction.TurnIndex)
+        if (!transaction.IsOpen && Sender.SeenIndex < transaction.BoundaryIndex)
         {
             return new(transaction, KafkaError.ConcurrentTransactions);
         }
@@ -143,7 +143,7 @@ internal sealed record EndTransaction(TransactionSender Sender, bool Commits) : 
             return new(transaction, isRepeat ? KafkaError.None : KafkaError.InvalidTxnState);
         }
 
-        return Sender.SeenIndex < transaction.TurnIndex
+        return Sender.SeenIndex < transaction.BoundaryIndex
             ? new(transaction, KafkaError.ConcurrentTransactions)
             : new(transaction.End(context, Commits));
     }

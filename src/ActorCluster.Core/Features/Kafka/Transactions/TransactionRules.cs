@@ -59,7 +59,7 @@ internal static class TransactionRules
         {
             State = TransactionState.Ongoing,
             SinceUnixMs = context.NowUnixMs,
-            TurnIndex = transaction.TurnIndex == 0 ? 0 : context.Entry.Index.Value,
+            BoundaryIndex = transaction.BoundaryIndex == 0 ? 0 : context.Entry.Index.Value,
         };
 
     /// <summary>Commits or aborts an open transaction (invariant 2).</summary>
@@ -88,7 +88,7 @@ internal static class TransactionRules
         {
             State = commits ? TransactionState.CompleteCommit : TransactionState.CompleteAbort,
             SinceUnixMs = context.NowUnixMs,
-            TurnIndex = context.Entry.Index.Value,
+            BoundaryIndex = context.Entry.Index.Value,
             OffsetsIndex = mayHaveLateOffsets ? context.Entry.Index.Value : transaction.OffsetsIndex,
             AbortIndex = commits ? transaction.AbortIndex : context.Entry.Index.Value,
         };
@@ -102,7 +102,7 @@ internal static class TransactionRules
         {
             Producer = epoch + 1 < short.MaxValue ? new(id, epoch + 1) : new(new Producers(context).Add(), 0),
             Previous = previous,
-            TurnIndex = 0,
+            BoundaryIndex = 0,
             OffsetsIndex = 0,
             AbortIndex = 0,
         };

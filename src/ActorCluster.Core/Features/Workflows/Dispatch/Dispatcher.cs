@@ -342,7 +342,7 @@ internal class Dispatcher
                 break;
         }
 
-        return item with { State = WorkState.Ready, Number = 0, Worker = 0, PartBytes = 0, Reason = "", TurnAmongKeys = 0 };
+        return item with { State = WorkState.Ready, Number = 0, Worker = 0, PartBytes = 0, Reason = "", PositionAmongKeys = 0 };
     }
 
     /// <summary>The time that an item gets when it is queued or parked.</summary>

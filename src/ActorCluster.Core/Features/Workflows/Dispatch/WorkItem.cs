@@ -196,7 +196,7 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
     public bool HoldsSlot { get; init; }
 
     /// <summary>For the first item of a queue without keys: the position with which it competes against keys; 0 for its own.</summary>
-    public long TurnAmongKeys { get; init; }
+    public long PositionAmongKeys { get; init; }
 
     /// <summary>Whether the activity has a declared breaker, and its instance's last attempt behind one has failed.</summary>
     public bool IsRetry { get; init; }

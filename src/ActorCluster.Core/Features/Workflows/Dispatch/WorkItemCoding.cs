@@ -107,7 +107,7 @@ internal static class WorkItemCoding
         IsReclassified = reader.Flag(),
         NeedsSlot = reader.Flag(),
         HoldsSlot = reader.Flag(),
-        TurnAmongKeys = reader.Number(),
+        PositionAmongKeys = reader.Number(),
     };
 
     private static void WriteRareFields(RecordWriter writer, WorkItem item)
@@ -118,6 +118,6 @@ internal static class WorkItemCoding
         writer.Flag(item.IsReclassified);
         writer.Flag(item.NeedsSlot);
         writer.Flag(item.HoldsSlot);
-        writer.Number(item.TurnAmongKeys);
+        writer.Number(item.PositionAmongKeys);
     }
 }

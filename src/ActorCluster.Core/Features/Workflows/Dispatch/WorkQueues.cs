@@ -135,12 +135,12 @@ internal sealed class WorkQueues
         return true;
     }
 
-    /// <summary>Sets the <see cref="WorkItem.TurnAmongKeys"/> of a queue's first item, if it has one.</summary>
-    public void SetTurn(QueueName name, long turn)
+    /// <summary>Sets the <see cref="WorkItem.PositionAmongKeys"/> of a queue's first item, if it has one.</summary>
+    public void SetPosition(QueueName name, long position)
     {
         if (_fronts.TryGetValue(name, out var front))
         {
-            var first = front.Item with { TurnAmongKeys = turn };
+            var first = front.Item with { PositionAmongKeys = position };
             _fronts[name] = front with { Item = first };
             _store.Put(WorkflowTables.Work, first.Key.Encode(), WorkItemCoding.Encode(first).Span);
         }

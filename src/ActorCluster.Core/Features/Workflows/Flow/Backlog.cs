@@ -63,7 +63,7 @@ internal sealed class Backlog
         if (wasFirst && Queues.HasKeysOrPriorities)
         {
             // Work without keys takes turns with the keys, although it has waited longer.
-            Queues.SetTurn(QueueName.Of(queued), _totals.NextNumber());
+            Queues.SetPosition(QueueName.Of(queued), _totals.NextNumber());
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class Backlog
             return keyed;
         }
 
-        return IsBefore(plain with { Position = Math.Max(plain.Position, plain.Item.TurnAmongKeys) }, keyed) ? plain : keyed;
+        return IsBefore(plain with { Position = Math.Max(plain.Position, plain.Item.PositionAmongKeys) }, keyed) ? plain : keyed;
     }
 
     private QueueFront? Best(Func<QueueName, bool> hasRoom, bool hasLanes)

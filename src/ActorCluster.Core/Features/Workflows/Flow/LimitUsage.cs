@@ -8,10 +8,10 @@ namespace ActorCluster.Core.Workflows.Flow;
 /// How much of a limit is in use, by one key or by all work. The row exists only while work runs or has just begun.
 /// </summary>
 /// <remarks>
-/// A rate spaces the grants evenly (the generic cell rate algorithm). A grant may come 20 ms before its turn, so that the delays of
-/// timers do not add up. The turns are 2 % further apart for that, so no second has more grants than the rate:
+/// A rate spaces the grants evenly (the generic cell rate algorithm). A grant may come 20 ms before its beat, so that the delays of
+/// timers do not add up. The beats are 2 % further apart for that, so no second has more grants than the rate:
 /// <code>
-/// 5 a second:   turns at 0, 204, 408, 612, 816, 1020 ms   →   grants at 0, 184, 388, 592, 796, 1000 ms
+/// 5 a second:   beats at 0, 204, 408, 612, 816, 1020 ms   →   grants at 0, 184, 388, 592, 796, 1000 ms
 /// </code>
 /// </remarks>
 /// <param name="limit">The limit.</param>
@@ -21,8 +21,8 @@ internal sealed class LimitUsage(LimitId limit, string? key)
     private const long ToleranceMicros = 20_000;
     private const long ForgetAfterMs = 1000;
 
-    /// <summary>The turn of the last grant; 0 if it no longer matters.</summary>
-    private long _lastTurnUnixMicros;
+    /// <summary>The beat of the last grant; 0 if it no longer matters.</summary>
+    private long _lastBeatUnixMicros;
 
     public LimitId Limit => limit;
 
@@ -50,7 +50,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         {
             var reader = new CompactReader(row);
             usage.Running = reader.Number();
-            usage._lastTurnUnixMicros = reader.Number();
+            usage._lastBeatUnixMicros = reader.Number();
             usage.DueUnixMs = reader.Number();
             usage.HeldLanes.AddRange(reader.List(static (ref from) => from.Bytes().ToArray()));
         }
@@ -77,13 +77,13 @@ internal sealed class LimitUsage(LimitId limit, string? key)
 
     public void Grant(LimitSettings settings, long nowUnixMs)
     {
-        var turn = _lastTurnUnixMicros == 0 ? 0 : _lastTurnUnixMicros + IntervalMicros(settings);
-        _lastTurnUnixMicros = Math.Max(turn, nowUnixMs * 1000);
+        var beat = _lastBeatUnixMicros == 0 ? 0 : _lastBeatUnixMicros + IntervalMicros(settings);
+        _lastBeatUnixMicros = Math.Max(beat, nowUnixMs * 1000);
         Running++;
     }
 
     /// <summary>For a clock that was set back to this time.</summary>
-    public void MoveBackTo(long unixMs) => _lastTurnUnixMicros = Math.Min(_lastTurnUnixMicros, unixMs * 1000);
+    public void MoveBackTo(long unixMs) => _lastBeatUnixMicros = Math.Min(_lastBeatUnixMicros, unixMs * 1000);
 
     /// <summary>Sets <see cref="DueUnixMs"/> to the time of the next grant, and after that to the time for removing the row.</summary>
     public void Reschedule(LimitSettings settings, long nowUnixMs)
@@ -92,7 +92,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         DueUnixMs = nowUnixMs < nextGrant ? nextGrant : nextGrant + ForgetAfterMs;
         if (nextGrant == 0 || DueUnixMs <= nowUnixMs)
         {
-            _lastTurnUnixMicros = 0;
+            _lastBeatUnixMicros = 0;
             DueUnixMs = 0;
         }
     }
@@ -106,7 +106,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         }
 
         var writer = new RecordWriter();
-        writer.Numbers(Running, _lastTurnUnixMicros, DueUnixMs);
+        writer.Numbers(Running, _lastBeatUnixMicros, DueUnixMs);
         writer.List(HeldLanes, static (to, lane) => to.Bytes(lane));
         store.Put(WorkflowTables.LimitUsage, RowKey, writer.Written.Span);
     }
@@ -115,7 +115,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
     private long NextGrantUnixMs(LimitSettings settings)
     {
         var interval = IntervalMicros(settings);
-        return interval == 0 || _lastTurnUnixMicros == 0 ? 0 : (_lastTurnUnixMicros + interval - ToleranceMicros + 999) / 1000;
+        return interval == 0 || _lastBeatUnixMicros == 0 ? 0 : (_lastBeatUnixMicros + interval - ToleranceMicros + 999) / 1000;
     }
 
     private long IntervalMicros(LimitSettings settings)

@@ -167,7 +167,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
                 throw new IOException($"cluster {catalog.Production.Cluster} has become production meanwhile");
             }
 
-            return await Handover.ToRestoreAsync(catalog, isPromotion: false, stop);
+            return await ProductionSwitch.ToRestoreAsync(catalog, isPromotion: false, stop);
         }
     }
 

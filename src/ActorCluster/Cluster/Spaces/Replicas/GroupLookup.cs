@@ -24,11 +24,11 @@ internal sealed class GroupLookup(NodeId self, PlanView plans, NodeBeats beats, 
     /// <summary>Asks the other replicas in turn. A new replica waits until the group's leader has added it.</summary>
     public async Task<KnownCluster> LookUpAsync(Space space, ulong memberId, bool hasJoined, CancellationToken stopping)
     {
-        for (var turn = 0; ; turn++)
+        for (var attempt = 0; ; attempt++)
         {
             var layout = (plans.Current.Find(space.Name) ?? space).Layout;
             var others = layout.All.Select(replica => replica.Node).Where(name => name != self && beats.IsUp(name)).ToList();
-            if (others.Count > 0 && await AskAsync(others[turn % others.Count], space.Layout.Group, stopping) is { } known
+            if (others.Count > 0 && await AskAsync(others[attempt % others.Count], space.Layout.Group, stopping) is { } known
                 && (hasJoined || known.Members.Find(self)?.Id == memberId))
             {
                 return known;

@@ -14,7 +14,7 @@ internal sealed class GroupMoves(
     ReplicaGroup cluster,
     NodeView view,
     MemberChanges changes,
-    LeaderHandover handover,
+    LeadershipTransfer transfer,
     FormatGate formats)
 {
     public BackgroundTask Declaration => new("the moving of the space", TaskRole.LeaderEvenIfPaused, async _ =>
@@ -28,7 +28,7 @@ internal sealed class GroupMoves(
         var space = hosted.Space;
         if (space.Layout.Stage == SpaceStage.Settled && ReplicaChanges.IsSettled(view.Member.Configuration, space.Layout))
         {
-            await handover.HandOverAsync(space.Layout);
+            await transfer.ToPlannedLeaderAsync(space.Layout);
             return;
         }
 
@@ -44,7 +44,7 @@ internal sealed class GroupMoves(
         {
             // A leader that removed itself would leave its clients' commands with unknown outcomes.
             await (change is ConfigurationChange.Remove removal && removal.Name == cluster.Self
-                ? handover.LeaveAsync(space.Layout)
+                ? transfer.LeaveAsync(space.Layout)
                 : changes.ChangeAsync(change, CancellationToken.None));
         }
         else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))

@@ -16,7 +16,7 @@ internal sealed class HostedSpace(
 
     private static readonly Backoff Restarts = Backoff.OfMilliseconds(1000, 60_000);
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private volatile StartedReplica? _running;
     private volatile NodeFailure? _failure;
     private volatile bool _isRetired;
@@ -95,7 +95,7 @@ internal sealed class HostedSpace(
     {
         _isRetired = true;
         await Predecessor;
-        await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
+        await LockedAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
     }
 
     /// <summary>Stops the replica, and keeps it stopped while its folder is read.</summary>
@@ -109,7 +109,7 @@ internal sealed class HostedSpace(
 
         try
         {
-            await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
+            await LockedAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
             await salvage();
         }
         finally
@@ -120,7 +120,7 @@ internal sealed class HostedSpace(
 
     public async Task<RunningReplica?> WakeAsync()
     {
-        await InTurnAsync(async () =>
+        await LockedAsync(async () =>
         {
             if (_running is null && !_isRetired && time.NowMs >= _restartAtMs)
             {
@@ -136,7 +136,7 @@ internal sealed class HostedSpace(
     {
         if (Replica is { Failure: not null } failed)
         {
-            await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
+            await LockedAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
             Fail(failed.Failure);
         }
 
@@ -152,7 +152,7 @@ internal sealed class HostedSpace(
         {
             _failure = replica.IsServing ? null : _failure;
             await duties.RunOnceAsync();
-            await (!IsWantedAnywhere && await Sleep.PrepareAsync(work) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
+            await (!IsWantedAnywhere && await Sleep.PrepareAsync(work) ? LockedAsync(FallAsleepAsync) : Task.CompletedTask);
         }
 
         return NextRun.WhenWoken;
@@ -178,7 +178,7 @@ internal sealed class HostedSpace(
 
     private async Task FallAsleepAsync()
     {
-        // A use counts itself before it reads the field, so either this sees it, or it waits for the next turn.
+        // A use counts itself before it reads the field, so either this sees it, or it waits for the mutex.
         var running = Interlocked.Exchange(ref _running, null);
         if (Volatile.Read(ref _uses) > 0)
         {
@@ -211,16 +211,16 @@ internal sealed class HostedSpace(
         Room = null;
     }
 
-    private async Task InTurnAsync(Func<Task> work)
+    private async Task LockedAsync(Func<Task> work)
     {
-        await _turn.WaitAsync();
+        await _mutex.WaitAsync();
         try
         {
             await work();
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 }

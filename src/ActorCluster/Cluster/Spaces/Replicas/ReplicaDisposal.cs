@@ -88,7 +88,7 @@ internal sealed class ReplicaDisposal(
         }
 
         // Without its space in the plan, the default log has lost entries. The other replicas are then disposed of too.
-        return space?.Layout.Group != folder.Group || !ReplicaChanges.HasHandedOver(members, folder.MemberId, space.Layout);
+        return space?.Layout.Group != folder.Group || !ReplicaChanges.IsReplaced(members, folder.MemberId, space.Layout);
     }
 
     /// <summary>

@@ -53,7 +53,7 @@ internal class TopicsService(
         if (request is { Decider: not 0, Keys: [var key] })
         {
             var claimMs = request.ClaimMs > 0 && MayWrite(request.Topic, call) ? request.ClaimMs : 0;
-            await claims.TakeTurnAsync(new(request.Topic, key, request.Decider, claimMs), call.RequestAborted);
+            await claims.AdmitAsync(new(request.Topic, key, request.Decider, claimMs), call.RequestAborted);
         }
 
         var level = HttpReads.LevelOf(call.Headers);

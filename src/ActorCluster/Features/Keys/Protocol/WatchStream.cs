@@ -30,14 +30,14 @@ internal sealed class WatchStream(
 
     private readonly Dictionary<long, ClientWatch> _watches = [];
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private readonly TaskCompletionSource _wantsProgress = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _nextCompaction = feed.NextCompaction;
     private long _nextId;
     private (ClientWatch Watch, List<KeyChange> Changes, List<ReadOnlyMemory<byte>>[] Encoded)? _last;
 
     public ValueTask AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken) =>
-        InTurnAsync(
+        LockedAsync(
             () => request.RequestUnionCase switch
             {
                 WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest, denial, cancellationToken),
@@ -52,7 +52,7 @@ internal sealed class WatchStream(
     {
         while (await _woken.Reader.WaitToReadAsync(cancellationToken))
         {
-            await InTurnAsync(SendRoundAsync, cancellationToken);
+            await LockedAsync(SendRoundAsync, cancellationToken);
         }
 
         // A round has an end, also while watches are woken again and again: requests get their turn.
@@ -74,7 +74,7 @@ internal sealed class WatchStream(
         using var timer = new PeriodicTimer(settings.ProgressInterval);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            await InTurnAsync(TellIdleAsync, cancellationToken);
+            await LockedAsync(TellIdleAsync, cancellationToken);
         }
 
         async ValueTask TellIdleAsync()
@@ -100,7 +100,7 @@ internal sealed class WatchStream(
         {
             await _nextCompaction.WaitAsync(cancellationToken);
             _nextCompaction = feed.NextCompaction;
-            await InTurnAsync(TellEndangeredAsync, cancellationToken);
+            await LockedAsync(TellEndangeredAsync, cancellationToken);
         }
 
         async ValueTask TellEndangeredAsync()
@@ -117,7 +117,7 @@ internal sealed class WatchStream(
     public void Dispose()
     {
         _watches.Values.ToList().ForEach(Close);
-        _turn.Dispose();
+        _mutex.Dispose();
     }
 
     /// <summary>Clients go on after the revision of a progress. One before their start would move them back.</summary>
@@ -125,9 +125,9 @@ internal sealed class WatchStream(
 
     private static long WeightOf(WatchCreateRequest request) => 1024L + request.CalculateSize() + (8L * request.Filters.Count);
 
-    private async ValueTask InTurnAsync(Func<ValueTask> write, CancellationToken cancellationToken)
+    private async ValueTask LockedAsync(Func<ValueTask> write, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _mutex.WaitAsync(cancellationToken);
         try
         {
             await write();
@@ -136,7 +136,7 @@ internal sealed class WatchStream(
         finally
         {
             _last = null;
-            _turn.Release();
+            _mutex.Release();
         }
     }
 

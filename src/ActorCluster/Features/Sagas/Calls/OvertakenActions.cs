@@ -43,8 +43,8 @@ internal sealed class OvertakenActions(
             if (last?.Outcome is "succeeded" or "undone")
             {
                 // The compensation began after the line that ended the saga's way forward.
-                var turn = saga.History.First(entry => entry.Compensating || entry.Outcome is "failed" or "canceled");
-                return turn.AtUnixMs > returnedUnixMs + EarlierCalls.ClocksDifferByMs || await TryRepeatAsync(saga, called, last);
+                var reversal = saga.History.First(entry => entry.Compensating || entry.Outcome is "failed" or "canceled");
+                return reversal.AtUnixMs > returnedUnixMs + EarlierCalls.ClocksDifferByMs || await TryRepeatAsync(saga, called, last);
             }
 
             // An attempt in flight may have begun too early, unless the leader has waited for this node without a break.

@@ -136,16 +136,16 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
     {
         if (_inherited.TryDequeue(out var saga))
         {
-            saga.HoldsTurn = true;
+            saga.IsBeingInherited = true;
             Look(saga);
         }
     }
 
-    private void PassTurn(TrackedSaga saga)
+    private void FinishInheriting(TrackedSaga saga)
     {
-        if (saga.HoldsTurn)
+        if (saga.IsBeingInherited)
         {
-            saga.HoldsTurn = false;
+            saga.IsBeingInherited = false;
             LookAtInherited();
         }
     }
@@ -207,7 +207,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void Take(TrackedSaga saga, ReadAnswer answer)
     {
-        PassTurn(saga);
+        FinishInheriting(saga);
         if (saga.IsTouched)
         {
             Look(saga);
@@ -306,7 +306,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
 
     private void LookLater(TrackedSaga saga, string why)
     {
-        PassTurn(saga);
+        FinishInheriting(saga);
         _log.Info("Saga {0} waits {1} ms: {2}", saga.Id, SagaActor.Pause.TotalMilliseconds, why);
         Park(saga, _leader.NowUnixMs + (long)SagaActor.Pause.TotalMilliseconds);
     }

@@ -32,7 +32,7 @@ internal sealed class TrackedSaga(string id)
     public bool CanForget { get; set; }
 
     /// <summary>It is one of the inherited sagas that are being read.</summary>
-    public bool HoldsTurn { get; set; }
+    public bool IsBeingInherited { get; set; }
 
     public long AlarmUnixMs { get; set; }
 

@@ -14,7 +14,7 @@ internal sealed class RecordFinder
     /// <summary>The file's intact events from one sequence number through another.</summary>
     public List<EventRow> Read(Stream file, long segmentId, long first, long last)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         List<EventRow> found = [];
         var reader = new SegmentReader(file, new(segmentId, HeldSegment.Suffix), deleted: first - 1);
         foreach (var (header, position, rows) in reader.Records(_places.FindLast(place => place.SequenceNr <= first).Position))

@@ -35,7 +35,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>Reads the files. The events of an intact journal are on disk when this returns. A damaged one is not changed.</summary>
     public JournalScan Open()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         Dispose();
         var scan = new JournalScan(folder);
         _segments = [.. scan.Segments.Where(segment => segment.Suffix != Segment.PartSuffix)];
@@ -61,7 +61,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>Writes all of the events or none. They are on disk when this returns, unless the log is damaged.</summary>
     public void Append(long firstSequenceNr, ReadOnlySpan<PendingEvent> events, JournalSummary summary)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         BeginChange();
         if (_isDamaged)
         {
@@ -99,7 +99,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>Limits how far a power failure can set the mark back.</summary>
     public void FlushMark()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         if (_isOpen && !_markFile.IsFlushed)
         {
             BeginChange();
@@ -111,7 +111,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <inheritdoc cref="JournalRouter.Hide"/>
     public void Hide(long through)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         BeginChange();
         WriteMark(_mark with { Deleted = Math.Clamp(through, _mark.Deleted, _mark.Flushed) }, flushes: true);
         _isOpen = true;
@@ -144,7 +144,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <param name="leavesNoTrace">Also rewrites a file that has both deleted and other events, whatever that costs.</param>
     public void Delete(long through, bool leavesNoTrace = false)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         BeginChange();
         if (_replacement is not null)
         {
@@ -189,7 +189,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <returns>Null if no intact file has the event.</returns>
     public EventPlace? Find(long sequenceNr)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         var segment = _isOpen ? _segments.FindLast(each => each.PositionOf(sequenceNr) is not null) : null;
         return segment is null ? null : new(segment.Id, segment.Length, segment.PositionOf(sequenceNr)!.Value);
     }
@@ -197,7 +197,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>The files that were intact when they were written or read, each with the XXH128 of its first so many bytes.</summary>
     public List<(string Name, long Length, byte[] Hash)> Contents()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         return [.. _segments.Where(each => _isOpen && each.Hash is not null).Select(each => (each.Name, each.Length, each.Hash!))];
     }
 
@@ -210,7 +210,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
 
         List<string> SegmentNames()
         {
-            using var turn = _gate.EnterScope();
+            using var locked = _gate.EnterScope();
             return _isOpen && !_isDamaged ? _segments.ConvertAll(each => each.Name) : [];
         }
     }
@@ -218,7 +218,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>Makes the next write begin a new file.</summary>
     public void SealNewest()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         if (_isOpen && _segments is [.., { IsWritable: true } newest])
         {
             Seal(newest);
@@ -229,7 +229,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <returns>Null if the segment is deleted or damaged, or if another program has it open.</returns>
     public Segment? Seal(long id)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         var segment = _isOpen ? _segments.Find(each => each.Id == id) : null;
         if (segment is { IsWritable: true })
         {
@@ -241,7 +241,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
 
     public void Dispose()
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         _isOpen = false;
         _segments.ForEach(segment => segment.Dispose());
         _segments = [];
@@ -252,7 +252,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
 
     private (Stream? File, long Id, long Last, RecordFinder Finder)? OpenFileOf(long sequenceNr)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         RequireOpen();
         if (_held.Find(sequenceNr) is { } held)
         {

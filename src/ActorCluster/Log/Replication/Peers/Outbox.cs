@@ -124,7 +124,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     }
 
     /// <summary>Sends at once if the role has nothing else to do. Otherwise the messages in its mailbox may add to the envelopes.</summary>
-    public void EndTurn(bool isMailboxEmpty)
+    public void FlushSoon(bool isMailboxEmpty)
     {
         foreach (var lane in _lanes.Values)
         {

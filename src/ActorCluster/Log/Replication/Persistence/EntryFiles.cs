@@ -26,7 +26,7 @@ internal sealed class EntryFiles(SegmentLogs logs, string persistenceId) : IEntr
             EntryCoding.Write(ref counting, entries[i], i == 0 ? previous.Term : entries[i - 1].Term);
             if (entries[i].Payload.Length is >= IEntryFiles.SmallestPayloadBytes and var bytes)
             {
-                using var turn = _gate.EnterScope();
+                using var locked = _gate.EnterScope();
                 _places[entries[i].Id] = (sequenceNr, RowFrame.HeaderSize + counting.Length - bytes);
             }
         }
@@ -34,7 +34,7 @@ internal sealed class EntryFiles(SegmentLogs logs, string persistenceId) : IEntr
 
     public void Deleted(long throughSequenceNr)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         foreach (var (entry, _) in _places.Where(each => each.Value.SequenceNr <= throughSequenceNr))
         {
             _places.Remove(entry);
@@ -54,7 +54,7 @@ internal sealed class EntryFiles(SegmentLogs logs, string persistenceId) : IEntr
 
     private (long SequenceNr, int Offset)? EventOf(EntryId entry)
     {
-        using var turn = _gate.EnterScope();
+        using var locked = _gate.EnterScope();
         return _places.TryGetValue(entry, out var place) ? place : null;
     }
 }

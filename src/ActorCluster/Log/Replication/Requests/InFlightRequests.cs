@@ -104,7 +104,7 @@ internal sealed class InFlightRequests
         }
     }
 
-    /// <summary>Gives the role a turn for requests.</summary>
+    /// <summary>Wakes the role for requests.</summary>
     public void WakeRole()
     {
         if (Volatile.Read(ref _role) is { } role)

@@ -27,8 +27,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     private readonly Role? _played;
     private readonly TickCounter? _ticks;
     private Input.Clock? _shown;
-    private bool _isTurnForRequests;
-    private bool _hasAskedForTurn;
+    private bool _isWokenForRequests;
+    private bool _hasAskedForWakeUp;
 
     protected RoleActor(RoleParts parts, RuleRunner rules)
     {
@@ -74,13 +74,13 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     /// <summary>Whether a step has changed the role.</summary>
     private bool IsOver => !ReferenceEquals(Rules.Role, _played);
 
-    protected override void PreStart() => EndTurn();
+    protected override void PreStart() => AfterMessage();
 
     protected override void OnReceive(object message)
     {
         CountTicks();
         Handle(message);
-        EndTurn();
+        AfterMessage();
     }
 
     protected virtual void Handle(object message)
@@ -97,7 +97,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
                 Rules.Outbox.Flush();
                 break;
             case RoleMessage.RequestsWait:
-                _isTurnForRequests = true;
+                _isWokenForRequests = true;
                 break;
             case WakeUp:
                 _ticks?.Woke();
@@ -265,33 +265,34 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     /// <summary>
     /// Handles clients' requests and sends the outbox. Then it ends if the role has changed, or sleeps until the next tick that matters.
     /// </summary>
-    private void EndTurn()
+    private void AfterMessage()
     {
         if (_played is null || IsOver)
         {
             EndIfOver();
-            EndTurnOfOutbox();
+            FlushOutbox();
             return;
         }
 
-        var wasTurnForRequests = _isTurnForRequests;
-        if (_isTurnForRequests)
+        var wasWokenForRequests = _isWokenForRequests;
+        if (_isWokenForRequests)
         {
-            (_isTurnForRequests, _hasAskedForTurn) = (false, false);
+            _isWokenForRequests = false;
+            _hasAskedForWakeUp = false;
             TakeRequests();
             EndIfOver();
         }
 
-        if (!_hasAskedForTurn && MayTakeRequests())
+        if (!_hasAskedForWakeUp && MayTakeRequests())
         {
-            _hasAskedForTurn = true;
+            _hasAskedForWakeUp = true;
             Parts.Requests.WakeRole();
         }
 
-        // If a turn for requests follows, a commit index shares an envelope with the next batch, and a reply with the next commands.
-        if (wasTurnForRequests || !_hasAskedForTurn)
+        // If a wake-up for requests follows, a commit index shares an envelope with the next batch, and a reply with the next commands.
+        if (wasWokenForRequests || !_hasAskedForWakeUp)
         {
-            EndTurnOfOutbox();
+            FlushOutbox();
         }
 
         if (_ticks!.NextNap(_played.TicksUntilDue) is { } nap)
@@ -300,10 +301,10 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         }
     }
 
-    private void EndTurnOfOutbox() => Rules.Outbox.EndTurn(isMailboxEmpty: !((ActorCell)Context).HasMessages);
+    private void FlushOutbox() => Rules.Outbox.FlushSoon(isMailboxEmpty: !((ActorCell)Context).HasMessages);
 
     /// <summary>
-    /// Requests have turns of their own, after the work that the process has queued. So a busy node has more requests in a batch.
+    /// Requests wait for a message of their own, behind the work that the process has queued. So a busy node has larger batches.
     /// </summary>
     private bool MayTakeRequests() =>
         Parts.Requests.Reads.HasAny() || (_played!.KnownLeader is not null && (Rules.Reads.MayAsk || MaySubmitCommands));
@@ -312,7 +313,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     {
         Rules.Reads.TakeNew();
 
-        // The process may have stood still since this turn began. A lease must be judged by a time after the reads came.
+        // The process may have stood still since this message arrived. A lease must be judged by a time after the reads came.
         CountTicks();
         if (IsOver || _played!.KnownLeader is null)
         {

@@ -9,7 +9,7 @@ using static ActorCluster.Tests.Client.Streams.Tills;
 namespace ActorCluster.Tests.Client.Streams.Commands;
 
 /// <summary>A first command's response is held back, so that the test's commands all wait for the same turn.</summary>
-public sealed class TurnTests : StreamsSuite, IDisposable
+public sealed class CommandBatchTests : StreamsSuite, IDisposable
 {
     private readonly TaskCompletionSource _isHeld = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayGoOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,7 +17,7 @@ public sealed class TurnTests : StreamsSuite, IDisposable
     private readonly ActorClusterClient _client;
     private Func<string, Task> _responding = _ => Task.CompletedTask;
 
-    public TurnTests(StreamsHost fixture)
+    public CommandBatchTests(StreamsHost fixture)
         : base(fixture)
     {
         _requests = new(fixture.Host)

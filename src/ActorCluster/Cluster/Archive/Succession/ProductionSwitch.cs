@@ -5,7 +5,7 @@ using ActorCluster.Archive.Standby;
 namespace ActorCluster.Archive.Succession;
 
 /// <summary>Ends production. The record changes before the seals, so a standby that meets a seal can read the reason.</summary>
-internal static class Handover
+internal static class ProductionSwitch
 {
     /// <summary>Ends production and the catalog's cluster, for a restore of that cluster. A repeat changes nothing.</summary>
     public static async Task<Takeover> ToRestoreAsync(ArchiveCatalog catalog, bool isPromotion, CancellationToken cancellation)

@@ -7,7 +7,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// Tells a runner whether its version may keep the table. Each instance reports its version and whether it can write, and the response has
 /// the others'. A lower version then stops asking for the lock, or releases it, so the higher one gets it.
 /// </summary>
-internal sealed class VersionTurns(ProjectionTable table, TableVersion declared) : IDisposable
+internal sealed class VersionPrecedence(ProjectionTable table, TableVersion declared) : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -31,7 +31,7 @@ internal sealed class VersionTurns(ProjectionTable table, TableVersion declared)
     public void BeginAttempt() => _unreadableSince ??= _time.GetTimestamp();
 
     /// <summary>Fails while the table lacks a column, as before a migration.</summary>
-    public async Task WaitForTurnAsync(Guid identity, CancellationToken stop)
+    public async Task WaitAsync(Guid identity, CancellationToken stop)
     {
         await table.RequireColumnsAsync(stop);
         _identity = identity;
@@ -43,14 +43,14 @@ internal sealed class VersionTurns(ProjectionTable table, TableVersion declared)
         }
     }
 
-    public async Task CancelAfterTurnAsync(CancellationTokenSource turn)
+    public async Task CancelWhenOutrankedAsync(CancellationTokenSource writing)
     {
-        while (!turn.IsCancellationRequested && !StandsBack)
+        while (!writing.IsCancellationRequested && !StandsBack)
         {
-            await Task.Delay(PollInterval, _time, turn.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, _time, writing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await turn.CancelAsync();
+        await writing.CancelAsync();
     }
 
     public void NoteFailure()

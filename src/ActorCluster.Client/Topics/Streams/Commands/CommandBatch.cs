@@ -7,9 +7,9 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>
 /// The commands that have waited for one stream. In a round, the stream is loaded once, each command decides on the state that the one
-/// before left, and their events are appended together. Most turns have one round.
+/// before left, and their events are appended together. Most batches have one round.
 /// </summary>
-internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
+internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string key)
     where T : class
 {
     private const int MaxProposals = 256;
@@ -18,7 +18,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
     private const int MaxBytes = 32 << 10;
 
     /// <summary>
-    /// How long one decision may take before the others go on, and how long decided events wait for further decisions. A turn that has
+    /// How long one decision may take before the others go on, and how long decided events wait for further decisions. A batch that has
     /// waited this long in all awaits no further slow decision.
     /// </summary>
     private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
@@ -32,8 +32,8 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
 
     /// <summary>Hands every failure to the commands.</summary>
     /// <param name="pace">The stream's.</param>
-    /// <param name="hasNextTurn">Tells whether further commands wait.</param>
-    public async Task RunAsync(TurnPace pace, Func<bool> hasNextTurn)
+    /// <param name="hasNextBatch">Tells whether further commands wait.</param>
+    public async Task RunAsync(AppendPace pace, Func<bool> hasNextBatch)
     {
         // A command that has lost before goes first, so it cannot lose again through the failure of a newer one.
         _waiting = new(_joined.OrderByDescending(ticket => ticket.Number));
@@ -57,7 +57,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
 
             // A caller that comes back after its result is no sign of a busy stream.
             var hasLost = results[0].Outcome == AppendOutcome.Overtaken;
-            var pause = pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: !hasLost && (_waiting.Count > 0 || hasNextTurn()));
+            var pause = pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: !hasLost && (_waiting.Count > 0 || hasNextBatch()));
             pause = hasLost ? DecisionRules.PauseAfter(decisions, Random.Shared.NextDouble()) : pause;
             foreach (var (proposal, result) in proposals.Zip(results))
             {

@@ -19,14 +19,14 @@ namespace ActorCluster.Client.Hosting.Services;
 /// 0 s: a request hangs    5 s: handlers and the worker drain    30 s: the host ends the request, and tables stop    35 s: the end
 /// </code>
 /// </summary>
-internal sealed class Handover(IServiceProvider services)
+internal sealed class ShutdownSequence(IServiceProvider services)
 {
     private readonly NewDefaults _defaults = NewDefaults.Of(services);
     private readonly TaskCompletionSource _requestsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Task? _running;
 
-    public static void AddTo(IServiceCollection services) => services.TryAddSingleton<Handover>();
+    public static void AddTo(IServiceCollection services) => services.TryAddSingleton<ShutdownSequence>();
 
     /// <summary>Registers a kind of work as a hosted service. It must pass the host's two calls on to this class.</summary>
     /// <returns>False if the host has it already.</returns>
@@ -45,7 +45,7 @@ internal sealed class Handover(IServiceProvider services)
     }
 
     public Task StoppingAsync(IHostedWork work, CancellationToken hostTimeout) =>
-        IsLate(work) ? Task.CompletedTask : work.HandOverAsync(hostTimeout);
+        IsLate(work) ? Task.CompletedTask : work.DrainAsync(hostTimeout);
 
     /// <summary>The web server is about to finish its requests.</summary>
     public void BeginGrace(TimeSpan grace, CancellationToken hostTimeout)
@@ -84,8 +84,8 @@ internal sealed class Handover(IServiceProvider services)
     private async Task RunAsync(CancellationToken timeout)
     {
         var stages = services.GetServices<IHostedWork>().Where(IsLate).ToLookup(work => work.IsAwaited);
-        await Task.WhenAll(stages[false].Select(work => work.HandOverAsync(timeout))).ConfigureAwait(false);
+        await Task.WhenAll(stages[false].Select(work => work.DrainAsync(timeout))).ConfigureAwait(false);
         await _requestsEnded.Task.ConfigureAwait(false);
-        await Task.WhenAll(stages[true].Select(work => work.HandOverAsync(timeout))).ConfigureAwait(false);
+        await Task.WhenAll(stages[true].Select(work => work.DrainAsync(timeout))).ConfigureAwait(false);
     }
 }

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Sagas;
 
-public sealed class SagaHandoverTests
+public sealed class SagaLeaderChoiceTests
 {
     [Fact]
     public async Task A_version_that_only_a_follower_has_does_not_hold_up_the_older_one()
@@ -31,6 +31,6 @@ public sealed class SagaHandoverTests
     public void A_successor_is_up_to_date_and_can_run_all_sagas_of_the_leader(string? definitions, long applied, bool isBetter)
     {
         var report = new Abilities(7, applied) { SagaDefinitions = definitions?.Split(' ') };
-        Assert.Equal(isBetter, SagaHandover.IsBetter(report, new HashSet<string> { "own" }, new HashSet<string> { "missing" }, 7));
+        Assert.Equal(isBetter, SagaLeaderChoice.IsBetter(report, new HashSet<string> { "own" }, new HashSet<string> { "missing" }, 7));
     }
 }

@@ -12,7 +12,7 @@ namespace ActorCluster.Sagas;
 /// stand still, and hold the places of limits that they share with other versions. The member must have all definitions of this node too,
 /// so leadership cannot go back and forth.
 /// </summary>
-internal sealed class SagaHandover(
+internal sealed class SagaLeaderChoice(
     SagaService sagas, NodeView view, ReplicaGroup group, IPeerCalls peers, MemberControl control, TimeProvider time, ILoggingAdapter log)
 {
     /// <summary>Commands wait during a transfer, so one that fails or does not last is seldom repeated.</summary>

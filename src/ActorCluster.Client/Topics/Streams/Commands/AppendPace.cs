@@ -1,7 +1,7 @@
 namespace ActorCluster.Client.Topics.Streams.Commands;
 
 /// <summary>A winner cannot see the losers in other instances, and a slower one would never win. So it pauses now and then.</summary>
-internal sealed class TurnPace
+internal sealed class AppendPace
 {
     public const int WinsBeforePause = 16;
 

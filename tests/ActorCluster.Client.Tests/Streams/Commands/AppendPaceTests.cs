@@ -3,11 +3,11 @@ using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Commands;
 
-public sealed class TurnPaceTests
+public sealed class AppendPaceTests
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(3);
 
-    private readonly TurnPace _pace = new();
+    private readonly AppendPace _pace = new();
 
     [Fact]
     public void A_lone_caller_never_pauses() =>
@@ -16,7 +16,7 @@ public sealed class TurnPaceTests
     [Fact]
     public void A_busy_winner_leaves_time_for_a_rival_that_is_slower()
     {
-        var pauses = Enumerable.Range(0, 2 * TurnPace.WinsBeforePause).Select(_ => _pace.AfterAppend(Round, isBusy: true)).ToList();
+        var pauses = Enumerable.Range(0, 2 * AppendPace.WinsBeforePause).Select(_ => _pace.AfterAppend(Round, isBusy: true)).ToList();
 
         Assert.Equal([2 * Round, 2 * Round], pauses.Where(pause => pause > TimeSpan.Zero));
     }

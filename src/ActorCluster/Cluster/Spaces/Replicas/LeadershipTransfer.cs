@@ -5,7 +5,7 @@ using ActorCluster.Spaces.Transport;
 namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Gives a group's leadership to its planned leader.</summary>
-internal sealed class LeaderHandover(NodeId self, NodeBeats beats, MemberControl control, TimeProvider time)
+internal sealed class LeadershipTransfer(NodeId self, NodeBeats beats, MemberControl control, TimeProvider time)
 {
     /// <summary>Commands wait during a transfer, so one that fails is not repeated at once.</summary>
     private const long TransferPauseMs = 10_000;
@@ -13,7 +13,7 @@ internal sealed class LeaderHandover(NodeId self, NodeBeats beats, MemberControl
     private long _transferAtMs;
 
     /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
-    public async Task HandOverAsync(Layout layout)
+    public async Task ToPlannedLeaderAsync(Layout layout)
     {
         if (layout.Leader != self && time.NowMs >= _transferAtMs && beats.Of(layout.Leader) is { IsAside: false }
             && beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
