@@ -6,8 +6,8 @@ using Akka.Event;
 namespace ActorCluster.Breakers;
 
 /// <summary>
-/// What callers see of one dependency: the <see cref="Circuit"/> of its actor while there is one, and the counts. Only
-/// <see cref="BreakersActor"/> opens it and begins its probes. Thread-safe.
+/// What callers see of one dependency: the <see cref="Circuit"/> of its actor while there is one, the counts and the back-off. Callers
+/// count here, so that a success costs no message. Only <see cref="BreakersActor"/> opens it. Thread-safe.
 /// </summary>
 internal sealed class Breaker
 {
@@ -79,24 +79,15 @@ internal sealed class Breaker
 
     public static string Seconds(TimeSpan span) => span.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
 
-    /// <summary>A call at the very end of a back-off can overtake the supervisor's timer. It then waits for the new actor.</summary>
-    public Task RestartIfDueAsync()
+    /// <summary>A call at the very end of a back-off can overtake the supervisor's timer.</summary>
+    public void BeginTrialIfDue()
     {
-        if (_circuit is not null)
-        {
-            return Task.CompletedTask;
-        }
-
         lock (_gate)
         {
-            if (_circuit is not null || _isIsolated || Now < _restartAt)
+            if (_circuit is null && Now >= _restartAt)
             {
-                return Task.CompletedTask;
+                BeginTrial(_openings);
             }
-
-            var over = new BreakersActor.BackoffOver(this, _openings);
-            _supervisor.Tell(over, ActorRefs.NoSender);
-            return Task.WhenAny(over.Handled.Task, _system.WhenTerminated);
         }
     }
 
@@ -106,6 +97,7 @@ internal sealed class Breaker
     {
         lock (_gate)
         {
+            BeginTrialIfDue();
             if (_circuit is not { HasProbe: false } circuit || (Rule.MaxConcurrent > 0 && _active >= Rule.MaxConcurrent))
             {
                 _refused++;
@@ -171,8 +163,7 @@ internal sealed class Breaker
             }
         }
 
-        _supervisor.Tell(failure, ActorRefs.NoSender);
-        return Task.WhenAny(failure.Tolerated.Task, failure.Circuit.Ended.Task, _system.WhenTerminated);
+        return Task.WhenAny(_supervisor.Ask(failure), _system.WhenTerminated);
     }
 
     /// <summary>For the supervisor's strategy: counts a failure, and returns whether the actor must stop.</summary>
@@ -208,18 +199,16 @@ internal sealed class Breaker
         }
     }
 
-    /// <summary>For the supervisor: returns the circuit of the next actor; null if that opening is no longer the breaker's state.</summary>
-    public Circuit? BeginTrial(long opening)
+    /// <summary>Has the next actor started, unless that opening is no longer the breaker's state.</summary>
+    public void BeginTrial(long opening)
     {
         lock (_gate)
         {
-            if (_circuit is not null || _isIsolated || _isRetired || opening != _openings)
+            if (_circuit is null && !_isIsolated && !_isRetired && opening == _openings)
             {
-                return null;
+                Replace(new(this) { IsOnTrial = true });
+                Show(_circuit, BreakerState.Open);
             }
-
-            Show(new(this) { IsOnTrial = true }, State);
-            return _circuit;
         }
     }
 

@@ -1,3 +1,4 @@
+using Akka;
 using Akka.Actor;
 using Akka.Event;
 
@@ -11,7 +12,7 @@ namespace ActorCluster.Breakers;
 /// half-open   the new actor        its one call succeeds: closed; that call fails: Stop, and a longer back-off
 /// </code>
 /// Calls run where their callers are, and read the living actor's <see cref="Circuit"/> from the <see cref="Breaker"/>. So only a failure
-/// costs a message.
+/// costs a message. Its caller gets <see cref="Done"/> once the actor has been resumed, or has stopped.
 /// </summary>
 internal sealed class BreakersActor : ReceiveActor
 {
@@ -19,24 +20,24 @@ internal sealed class BreakersActor : ReceiveActor
 
     private const int MaxNameLength = 100;
 
-    private readonly Dictionary<Circuit, IActorRef> _actors = [];
+    private readonly Dictionary<Circuit, Child> _children = [];
     private readonly Dictionary<Breaker, ITimer> _backoffs = [];
 
-    /// <summary>A test's clock need not stop for a back-off, because the next call asks for the restart if the timer is late.</summary>
+    /// <summary>A test's clock need not stop for a back-off, because the next call begins the trial if the timer is late.</summary>
     private readonly TimeProvider _time = TimeSetup.Of(Context.System)?.Skipping?.ForPolling ?? TimeSetup.TimeOf(Context.System);
     private long _started;
 
     public BreakersActor()
     {
-        Receive<CallFailure>(failure => _actors.GetValueOrDefault(failure.Circuit)?.Tell(failure));
+        Receive<CallFailure>(PassOn);
         Receive<Stopped>(stopped => Open(stopped.Circuit));
-        Receive<BackoffOver>(Restart);
+        Receive<BackoffOver>(over => over.Breaker.BeginTrial(over.Opening));
         Receive<Replace>(replace =>
         {
             EndBackoff(replace.Breaker);
-            if (replace.Old is not null && _actors.TryGetValue(replace.Old, out var actor))
+            if (replace.Old is not null && _children.TryGetValue(replace.Old, out var child))
             {
-                Context.Stop(actor);
+                Context.Stop(child.Actor);
             }
 
             if (replace.New is not null)
@@ -56,7 +57,19 @@ internal sealed class BreakersActor : ReceiveActor
         }
     }
 
-    private static Directive Decide(Exception cause)
+    private void PassOn(CallFailure failure)
+    {
+        if (!_children.TryGetValue(failure.Circuit, out var child))
+        {
+            Sender.Tell(Done.Instance);
+            return;
+        }
+
+        child.Callers.Enqueue(Sender);
+        child.Actor.Tell(failure);
+    }
+
+    private Directive Decide(Exception cause)
     {
         if (cause is not CallFailedException { Failure: var failure })
         {
@@ -68,7 +81,7 @@ internal sealed class BreakersActor : ReceiveActor
             return Directive.Stop;
         }
 
-        failure.Tolerated.SetResult();
+        _children[failure.Circuit].Callers.Dequeue().Tell(Done.Instance);
         return Directive.Resume;
     }
 
@@ -76,12 +89,11 @@ internal sealed class BreakersActor : ReceiveActor
     {
         var dependency = circuit.Breaker.Dependency;
         var name = $"{Uri.EscapeDataString(dependency[..Math.Min(dependency.Length, MaxNameLength)])}-{++_started}";
-        _actors[circuit] = Context.WatchWith(Context.ActorOf(Props.Create<DependencyActor>(), name), new Stopped(circuit));
+        _children[circuit] = new(Context.WatchWith(Context.ActorOf(Props.Create<DependencyActor>(), name), new Stopped(circuit)), []);
     }
 
     private void Open(Circuit circuit)
     {
-        _actors.Remove(circuit);
         if (circuit.Breaker.Open(circuit) is var (opening, backoff))
         {
             var self = Self;
@@ -90,18 +102,11 @@ internal sealed class BreakersActor : ReceiveActor
             _backoffs[circuit.Breaker] = _time.CreateTimer(_ => self.Tell(over), null, backoff, Timeout.InfiniteTimeSpan);
         }
 
-        circuit.Ended.SetResult();
-    }
-
-    private void Restart(BackoffOver over)
-    {
-        if (over.Breaker.BeginTrial(over.Opening) is { } circuit)
+        _children.Remove(circuit, out var child);
+        while (child!.Callers.TryDequeue(out var caller))
         {
-            EndBackoff(over.Breaker);
-            Start(circuit);
+            caller.Tell(Done.Instance);
         }
-
-        over.Handled.SetResult();
     }
 
     private void EndBackoff(Breaker breaker)
@@ -112,16 +117,16 @@ internal sealed class BreakersActor : ReceiveActor
         }
     }
 
-    /// <summary>A breaker is new, or is reset, isolated or forgotten.</summary>
+    /// <summary>A breaker is new, begins a trial, or is reset, isolated or forgotten.</summary>
     internal sealed record Replace(Breaker Breaker, Circuit? Old, Circuit? New) : IDeadLetterSuppression;
 
     /// <summary>The back-off after a breaker's opening with this number has passed.</summary>
-    internal sealed record BackoffOver(Breaker Breaker, long Opening) : IDeadLetterSuppression
-    {
-        public TaskCompletionSource Handled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    }
+    private sealed record BackoffOver(Breaker Breaker, long Opening) : IDeadLetterSuppression;
 
     private sealed record Stopped(Circuit Circuit) : IDeadLetterSuppression;
+
+    /// <summary>A dependency's actor, and the callers of the failures in its mailbox, in their order.</summary>
+    private sealed record Child(IActorRef Actor, Queue<IActorRef> Callers);
 
     private sealed class DependencyActor : ReceiveActor
     {

@@ -14,9 +14,6 @@ internal sealed record CallFailure(Circuit Circuit, string Type, string Message)
 
     public bool IsSlow { get; init; }
 
-    /// <summary>Completed if the supervisor resumes the actor.</summary>
-    public TaskCompletionSource Tolerated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     /// <summary>The message as one short line.</summary>
     public string Reason
     {

@@ -17,7 +17,4 @@ internal sealed class Circuit(Breaker breaker)
 
     /// <summary>The failure for which the supervisor has stopped the actor.</summary>
     public CallFailure? Cause { get; set; }
-
-    /// <summary>Completed once the actor has stopped, and the breaker shows that.</summary>
-    public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -12,7 +12,6 @@ internal sealed class GuardedCalls(Breaker breaker, TimeProvider time)
     public async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call, bool isLimited, CancellationToken caller)
     {
         caller.ThrowIfCancellationRequested();
-        await breaker.RestartIfDueAsync().ConfigureAwait(true);
         var circuit = breaker.Enter();
         var began = breaker.Now;
         var cancellation = CancellationTokenSource.CreateLinkedTokenSource(caller);

@@ -69,7 +69,7 @@ internal sealed class DeclaredCircuits(WorkflowService service, CircuitBreakers 
         foreach (var ((circuit, running), each) in own.Zip(supervised))
         {
             await each.ReportAsync(circuit, running);
-            await each.Breaker.RestartIfDueAsync();
+            each.Breaker.BeginTrialIfDue();
             var stage = each.Stage;
             var nowUnixMs = service.Time.GetUtcNow().ToUnixTimeMilliseconds();
             var keptUntilUnixMs = running == 0 ? each.ProbeKeptUntil(circuit, nowUnixMs) : long.MaxValue;

@@ -241,13 +241,12 @@ public class CircuitTests : PatientTestKit
         {
             var words = line.Split(' ');
             ((HandScheduler)Sys.Scheduler).Advance(TimeSpan.FromSeconds(int.Parse(words[0])) - _breaker.Now);
-            Assert.Equal(line, $"{words[0]} {words[1]} {await (words[1] == "call" ? EnterAsync() : DoAsync(words[1]))}");
+            Assert.Equal(line, $"{words[0]} {words[1]} {(words[1] == "call" ? Enter() : await DoAsync(words[1]))}");
         }
     }
 
-    private async Task<string> EnterAsync()
+    private string Enter()
     {
-        await _breaker.RestartIfDueAsync();
         try
         {
             _breaker.Enter();

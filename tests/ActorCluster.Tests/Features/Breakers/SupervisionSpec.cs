@@ -49,6 +49,21 @@ public sealed class SupervisionSpec : PatientTestKit
     }
 
     [Fact]
+    public async Task Failures_behind_the_one_that_stops_the_actor_reach_their_callers()
+    {
+        var response = new TaskCompletionSource<int>();
+        var calls = Enumerable.Range(0, 200).Select(_ => CallAsync(response.Task)).ToList();
+        response.SetException(new IOException("down"));
+        foreach (var call in calls)
+        {
+            await Assert.ThrowsAsync<IOException>(() => call);
+        }
+
+        var status = _breakers.Status().Single();
+        Assert.Equal((BreakerState.Open, 1, 200), (status.State, status.Openings, status.Failed));
+    }
+
+    [Fact]
     public async Task The_circuit_is_open_whatever_has_stopped_its_actor()
     {
         await CallAsync(Task.FromResult(1));
