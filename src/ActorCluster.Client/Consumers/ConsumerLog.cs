@@ -20,6 +20,10 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
     public void DeadLetter(ReceivedEvent received, Exception cause) =>
         log.LogError(cause, "Consumer {Group} of {Topic} made offset {Offset} a dead letter", group, topic, received.Offset);
 
+    public void LateMiddleware(ReceivedEvent received) => log.LogError(
+        "Consumer {Group} of {Topic} did not run its handler at offset {Offset}: middleware called runNext after it had returned. "
+        + "Is an await missing?", group, topic, received.Offset);
+
     public void NotSettled(ReceivedEvent received, Exception cause) => log.LogWarning(
         cause, "Consumer {Group} of {Topic} did not settle offset {Offset}, which may be delivered again", group, topic, received.Offset);
 

@@ -102,7 +102,7 @@ internal sealed class EventDispatcher(
         });
         try
         {
-            await _pipeline.RunAsync(bound, cancellation).ConfigureAwait(false);
+            await _pipeline.RunAsync(bound, () => log.LateMiddleware(received), cancellation).ConfigureAwait(false);
         }
         finally
         {

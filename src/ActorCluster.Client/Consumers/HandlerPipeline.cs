@@ -13,7 +13,7 @@ internal sealed class HandlerPipeline(ConsumerDefinition consumer, IServiceProvi
 {
     private readonly MiddlewareDefinition[] _middleware = [.. host.GetServices<MiddlewareDefinition>()];
 
-    public async Task RunAsync(BoundEvent bound, CancellationToken cancellation)
+    public async Task RunAsync(BoundEvent bound, Action reportLateCall, CancellationToken cancellation)
     {
         var scope = host.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
@@ -30,16 +30,21 @@ internal sealed class HandlerPipeline(ConsumerDefinition consumer, IServiceProvi
                     return;
                 }
 
-                Task? rest = null;
-                await _middleware[place].UseAsync(scope.ServiceProvider, each => each.InvokeAsync(received!, RunRest, cancellation))
-                    .ConfigureAwait(false);
+                var next = new NextInPipeline(() => RunFromAsync(place + 1), reportLateCall);
+                try
+                {
+                    await _middleware[place].UseAsync(scope.ServiceProvider, each => each.InvokeAsync(received!, next.Run, cancellation))
+                        .ConfigureAwait(false);
+                }
+                catch
+                {
+                    // Otherwise the next attempt, or the key's next event, would run beside this handler.
+                    await next.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    throw;
+                }
 
                 // A handler that has failed has filled only a part of its commit, so its exception counts even if it was caught.
-                await (rest ?? Task.CompletedTask).ConfigureAwait(false);
-
-                Task RunRest() => rest is null
-                    ? rest = RunFromAsync(place + 1)
-                    : throw new InvalidOperationException("a handler's middleware has run it twice, which would fill its commit twice");
+                await next.CloseAsync().ConfigureAwait(false);
             }
         }
     }

@@ -22,7 +22,7 @@ public sealed class MiddlewareTests : ConsumerTestBase
             Handled.Enqueue("after");
         });
 
-        Assert.Equal(["before Credited { Amount = 5 } in g", "constructed for ann", "after"], Handled);
+        Assert.Equal(["before Credited { Amount = 5 } in g", "inner", "constructed for ann", "after"], Handled);
         Assert.Equal((0, true, true), await OutcomeAsync(host));
     }
 
@@ -48,6 +48,25 @@ public sealed class MiddlewareTests : ConsumerTestBase
         });
 
         Assert.Equal((deadLetters, isStored, false), await OutcomeAsync(host));
+    }
+
+    [Fact]
+    public async Task A_call_after_the_middleware_has_returned_is_refused_and_logged()
+    {
+        Func<Task>? kept = null;
+        await using var host = await HandleAsync(new Credited(5), (_, runNext) => Task.FromResult(kept = runNext));
+
+        await Assert.ThrowsAsync<InvalidOperationException>(kept!);
+        Assert.Contains(Log.Lines, line => line.Contains("did not run its handler at offset 1"));
+        Assert.Empty(Handled);
+    }
+
+    [Fact]
+    public async Task A_consumer_takes_no_events_without_a_service_that_its_middleware_needs()
+    {
+        await using var host = await StartAsync(services => services.AddHandlerMiddleware<SetTenant>().AddConsumer<Both>("t", "g"));
+
+        await Log.WaitForAsync("SetTenant needs what is not registered: add Tenant");
     }
 
     private static async Task<(long DeadLetters, bool HasMiddlewarePart, bool HasHandlerPart)> OutcomeAsync(ActorClusterTestHost host) => (
@@ -76,10 +95,11 @@ public sealed class MiddlewareTests : ConsumerTestBase
         public Task InvokeAsync(TopicEvent<object> received, Func<Task> runNext, CancellationToken stop) => script(received, runNext);
     }
 
-    private sealed class SetTenant(Tenant tenant) : IHandlerMiddleware
+    private sealed class SetTenant(Tenant tenant, ConcurrentQueue<object> handled) : IHandlerMiddleware
     {
         public Task InvokeAsync(TopicEvent<object> received, Func<Task> runNext, CancellationToken stop)
         {
+            handled.Enqueue("inner");
             tenant.Name = received.Key;
             return runNext();
         }
