@@ -243,7 +243,7 @@ public static class DbContextServices
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         services.AddSingleton(host =>
-            new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitAllAsync(stop)));
+            new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitIfServedAsync(stop)));
         CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
         ContractBuilder.Add(services, (host, contract) => definitions(host).ToList().ForEach(each => contract.AddTopic(each.Declaration)));
         return spaces is null

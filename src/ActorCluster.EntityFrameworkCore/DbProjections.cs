@@ -73,6 +73,7 @@ public sealed class DbProjections<TContext>
 
     /// <summary>As <c>WaitAsync</c>, for all of the context's tables and projections that serve the caller's space.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="InvalidOperationException">None of them serves the caller's space.</exception>
     /// <inheritdoc cref="WaitAsync(string, CancellationToken)" path="/exception"/>
     public Task WaitAllAsync(CancellationToken cancellationToken = default) => WaitForAllAsync(accepted: null, cancellationToken);
 
@@ -144,11 +145,25 @@ public sealed class DbProjections<TContext>
     public Task StartRebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
         MoveBackAsync(name, from, table => table.StartRebuildAsync(from, cancellationToken), cancellationToken);
 
-    private Task WaitForAllAsync(AcceptedRows? accepted, CancellationToken cancellation)
+    /// <summary>For the test clock, which waits for every context of the host, also for those of other spaces.</summary>
+    internal Task WaitIfServedAsync(CancellationToken cancellation) =>
+        ServedNames() is [] ? Task.CompletedTask : WaitAllAsync(cancellation);
+
+    private async Task WaitForAllAsync(AcceptedRows? accepted, CancellationToken cancellation)
     {
-        var names = _projections.All.Where(each => new SpaceRule(_cluster, each.Spaces).ServesCaller).Select(each => each.WholeName);
-        return Task.WhenAll(names.Distinct().Select(name => WaitForRowsAsync(name, accepted, cancellation)));
+        var names = ServedNames();
+        if (names is [])
+        {
+            throw new InvalidOperationException(
+                $"no table or projection of {typeof(TContext).Name} serves the caller's space: "
+                + "enter the right SpaceScope, or name the spaces in the registration");
+        }
+
+        await Task.WhenAll(names.Select(name => WaitForRowsAsync(name, accepted, cancellation))).ConfigureAwait(false);
     }
+
+    private List<string> ServedNames() =>
+        [.. _projections.All.Where(each => new SpaceRule(_cluster, each.Spaces).ServesCaller).Select(each => each.WholeName).Distinct()];
 
     private async Task WaitForRowsAsync(string name, AcceptedRows? accepted, CancellationToken cancellation)
     {

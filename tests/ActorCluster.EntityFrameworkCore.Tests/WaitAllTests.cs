@@ -11,6 +11,8 @@ public sealed class WaitAllTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
 
+    private string Source => $"Data Source={Path.Combine(_folder.FullName, "library.db")};Pooling=false";
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
@@ -18,12 +20,9 @@ public sealed class WaitAllTests : IDisposable
     [InlineData("wait-all-books")]
     public async Task One_wait_covers_each_table_and_accepts_only_the_named_rows(string brokenTopic)
     {
-        var options = new DbContextOptionsBuilder<LibraryDb>();
-        var source = $"Data Source={Path.Combine(_folder.FullName, "library.db")};Pooling=false";
-        await using var db = new LibraryDb(options.UseSqlite(source).UseAggregateTables().Options);
-        await db.Database.EnsureCreatedAsync();
+        await using var db = await CreateDatabaseAsync();
         await using var host = await ActorClusterTestHost.StartAsync(services =>
-            services.AddDbContext<LibraryDb>(own => own.UseSqlite(source)).AddAggregateTables<LibraryDb>());
+            services.AddDbContext<LibraryDb>(own => own.UseSqlite(Source)).AddAggregateTables<LibraryDb>());
         var tables = host.Services.GetRequiredService<DbProjections<LibraryDb>>();
         await host.Cluster.CommitAsync(async commit =>
         {
@@ -36,7 +35,39 @@ public sealed class WaitAllTests : IDisposable
 
         await host.Cluster.Topics.PublishAsync(brokenTopic, [new NewEvent("FromALaterBuild", "c", "{}")]);
         await Assert.ThrowsAsync<ActorClusterException>(() => tables.WaitAllAsync());
+        await Assert.ThrowsAsync<ActorClusterException>(() => tables.WaitAllAsync(AcceptedRows.Outdated));
         await tables.WaitAllAsync(AcceptedRows.Parked);
+    }
+
+    [Fact]
+    public async Task A_wait_passes_over_other_spaces_projections_but_not_over_all_of_them()
+    {
+        await using var db = await CreateDatabaseAsync();
+        await using var host = await ActorClusterTestHost.StartAsync(services => services
+            .AddDbContext<LibraryDb>(own => own.UseSqlite(Source)).AddAggregateTables<LibraryDb>()
+            .AddDbProjection<LibraryDb, Loans>("loans", "loans", spaces: "branch-*"));
+        var tables = host.Services.GetRequiredService<DbProjections<LibraryDb>>();
+
+        await tables.WaitAllAsync();
+
+        using var scope = SpaceScope.Enter("depot");
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => tables.WaitAllAsync());
+        Assert.Contains("enter the right SpaceScope", refusal.Message);
+        await host.Clock.SettleTablesAsync();
+    }
+
+    private async Task<LibraryDb> CreateDatabaseAsync()
+    {
+        var db = new LibraryDb(new DbContextOptionsBuilder<LibraryDb>().UseSqlite(Source).UseAggregateTables().Options);
+        await db.Database.EnsureCreatedAsync();
+        return db;
+    }
+
+    private sealed class Loans : IDbProjection<LibraryDb>
+    {
+        public Task ApplyAsync(LibraryDb db, Event received, CancellationToken stop) => Task.CompletedTask;
+
+        public Task ResetAsync(LibraryDb db, CancellationToken stop) => Task.CompletedTask;
     }
 
     [Topic("wait-all-shelves")]
