@@ -1,4 +1,8 @@
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Runtime.Loader;
 using ActorCluster.Client;
+using ActorCluster.Client.Legacy.Topics;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Declarations;
@@ -14,4 +18,19 @@ public sealed class AbstractionsTests
     public void An_assembly_of_an_earlier_release_finds_each_attribute_in_the_client() => Assert.All(
         typeof(TopicAttribute).Assembly.GetExportedTypes(),
         moved => Assert.Same(moved, Type.GetType($"{moved.FullName}, ActorCluster.Client")));
+
+    [Fact]
+    public void An_assembly_that_uses_only_the_attributes_is_the_application_s()
+    {
+        var assembly = new PersistedAssemblyBuilder(new AssemblyName("PackagedDomain"), typeof(object).Assembly);
+        var type = assembly.DefineDynamicModule("PackagedDomain").DefineType("PackagedEvent", TypeAttributes.Public);
+        type.SetCustomAttribute(new(typeof(EventTypeAttribute).GetConstructors()[0], ["packaged-event"]));
+        type.CreateType();
+        using var image = new MemoryStream();
+        assembly.Save(image);
+        image.Position = 0;
+        new AssemblyLoadContext(name: null).LoadFromStream(image);
+
+        Assert.True(new ApplicationClasses([]).HasAssembly("PackagedDomain"));
+    }
 }

@@ -231,6 +231,32 @@ public class CircuitTests : PatientTestKit
             """);
     }
 
+    [Fact]
+    public Task A_call_begins_the_trial_if_the_timer_is_late()
+    {
+        // This supervisor sets no timer.
+        _breaker = new("bank", Rule, Sys, TestActor);
+        _breaker.Open(_breaker.Circuit!);
+        return ExpectAsync(
+            """
+            4 call refused for 1 s
+            5 call let in HalfOpen
+            """);
+    }
+
+    [Fact]
+    public void The_timer_of_an_earlier_opening_begins_no_trial()
+    {
+        _breaker = new("bank", Rule, Sys, TestActor);
+        var earlier = _breaker.Open(_breaker.Circuit!)!.Value.Opening;
+        _breaker.Reset();
+        _breaker.Open(_breaker.Circuit!);
+
+        _breaker.BeginTrial(earlier);
+
+        Assert.Equal("refused for 5 s", Enter());
+    }
+
     private Breaker NewBreaker(BreakerRule rule) => new("bank", rule, Sys, _supervisor);
 
     private Task FailAsync(Circuit circuit) => _breaker.FailAsync(new(circuit, "IOException", "down"));
