@@ -70,7 +70,7 @@ public sealed class FrozenEndpointTests : IDisposable
     {
         await using var next = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
         using var calls = ClusterCalls.Probing([$"127.0.0.1:{Server.Nodes.FreePorts.Take(1)[0]}", next.Address]);
-        calls.Choice.Answered(turn: 0);
+        calls.Choice.Answered(cursor: 0);
         Assert.Equal(7, await new KeysClient(calls).PutAsync("k", ""));
     }
 
