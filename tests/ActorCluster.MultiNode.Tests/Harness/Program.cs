@@ -1,7 +1,9 @@
+using ActorCluster.MultiNode.Tests.Archive;
 using ActorCluster.MultiNode.Tests.EntityFrameworkCore;
 using ActorCluster.MultiNode.Tests.Faults.Accounts;
 using ActorCluster.MultiNode.Tests.Kafka;
 using ActorCluster.MultiNode.Tests.Services.Shop;
+using ActorCluster.MultiNode.Tests.Services.TwoServices;
 using Serilog;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -32,6 +34,21 @@ internal static class Program
         if (arguments is [CountingApplication.Command, var brokers, var stateFolder])
         {
             return await CountingApplication.RunAsync(brokers, stateFolder);
+        }
+
+        if (arguments is [Wallet.Command, .. var settings])
+        {
+            return await Wallet.RunAsync(settings);
+        }
+
+        if (arguments is [Storefront.Command, var storefrontEndpoints])
+        {
+            return await Storefront.RunAsync(storefrontEndpoints);
+        }
+
+        if (arguments is [Ledger.Command, var ledgerEndpoints])
+        {
+            return await Ledger.RunAsync(ledgerEndpoints);
         }
 
         if (arguments is not [var spec, var method, var role, var folder])

@@ -10,7 +10,7 @@ internal sealed class ProgramLibraries(string host, IEnumerable<string> referenc
     /// <summary>Each example has a class Program. The packages hide the other libraries from a project's compiler.</summary>
     private static readonly string[] Hidden =
     [
-        "ActorCluster.Billing", "ActorCluster.TemplateShop", "ActorCluster.Wallet",
+        "ActorCluster.Billing", "ActorCluster.Orders", "ActorCluster.TemplateShop",
         "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async",
     ];
 

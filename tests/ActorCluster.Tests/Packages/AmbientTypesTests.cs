@@ -14,11 +14,11 @@ public sealed class AmbientTypesTests
         ["", "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Threading", "System.Threading.Tasks"];
 
     /// <summary>
-    /// Together these projects reference all libraries that a service can use, directly or through another one. The wallet also uses the
-    /// Durable Task SDK and EF Core's SQLite provider. Each of those brings one such assembly to all of its users.
+    /// Together these projects reference all libraries that a service can use, directly or through another one. The template also uses
+    /// the Durable Task SDK and EF Core's SQLite provider. Each of those brings one such assembly to all of its users.
     /// </summary>
     [Theory]
-    [InlineData("src/examples/ActorCluster.Wallet", "System.Reactive.dll", "Microsoft.Extensions.DependencyModel.dll")]
+    [InlineData("src/examples/ActorCluster.Orders", "System.Reactive.dll", "Microsoft.Extensions.DependencyModel.dll")]
     [InlineData("src/ActorCluster.AkkaPlugins")]
     [InlineData("src/ActorCluster.Server")]
     public void A_reference_to_our_libraries_brings_no_static_class_into_an_implicit_namespace(string project, params string[] accepted)

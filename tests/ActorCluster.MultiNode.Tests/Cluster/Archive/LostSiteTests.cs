@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.MultiNode.Tests.Archive;
 
 /// <summary>
-/// The wallet example archives to a real server, loses two leaders under load, and then all disks. Its books must come back from a
+/// The wallet archives to a real server, loses two leaders under load, and then all disks. Its books must come back from a
 /// restore, and from a promoted standby. The seconds that were lost depend on the machine, so they are printed.
 /// </summary>
 [Long]

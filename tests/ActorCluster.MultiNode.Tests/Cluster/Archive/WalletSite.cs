@@ -7,7 +7,7 @@ using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Archive;
 
-/// <summary>Processes of the wallet example, each with an embedded node. All their files are in one folder.</summary>
+/// <summary>Processes of the <see cref="Wallet"/>, each with an embedded node. All their files are in one folder.</summary>
 internal sealed class WalletSite : IAsyncDisposable
 {
     private readonly List<(string Name, ChildProgram Program)> _started = [];
@@ -31,6 +31,7 @@ internal sealed class WalletSite : IAsyncDisposable
             _settings.AddRange($"Members:{name}:Client={at[0]}", $"Members:{name}:Http={at[1]}", $"Members:{name}:Remoting={at[2]}");
             _urls[name] = $"http://{at[3]}";
             endpoints.Add(at[0]);
+            NodeUrls.Add($"http://{at[1]}");
         }
 
         Endpoints = string.Join(',', endpoints);
@@ -43,26 +44,29 @@ internal sealed class WalletSite : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
+    /// <summary>The nodes' own HTTP addresses.</summary>
+    public List<string> NodeUrls { get; } = [];
+
     public string AnyUrl => _urls.Values.ElementAt(Random.Shared.Next(_urls.Count));
 
     public string Log => string.Join('\n', _started.Select(each => $"== {each.Name}\n{each.Program.Output}"));
 
     public Task StartAsync() => Task.WhenAll(_urls.Keys.Select(StartAsync));
 
-    public Task StartAsync(string name)
+    public Task StartAsync(string name) => Launch(name).WhenPrintedAsync("Now listening");
+
+    /// <summary>Starts a process, and does not wait until it listens.</summary>
+    public ChildProgram Launch(string name)
     {
-        var tests = Path.Combine(AppContext.BaseDirectory, "ActorCluster.MultiNode.Tests");
         string[] arguments =
         [
-            "exec", "--depsfile", $"{tests}.deps.json", "--runtimeconfig", $"{tests}.runtimeconfig.json",
-            Path.Combine(AppContext.BaseDirectory, "ActorCluster.Wallet.dll"),
-            $"--urls={_urls[name]}", $"--Database=Data Source={name}.db", "--hostBuilder:reloadConfigOnChange=false",
+            typeof(Wallet).Assembly.Location, Wallet.Command, $"--urls={_urls[name]}", "--hostBuilder:reloadConfigOnChange=false",
             "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
             .. _settings.Append($"Node={name}").Select(setting => $"--ActorCluster:{setting}"),
         ];
         var program = new ChildProgram(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = _folder });
         _started.Add((name, program));
-        return program.WhenPrintedAsync("Now listening");
+        return program;
     }
 
     /// <returns>Its name.</returns>
@@ -82,7 +86,7 @@ internal sealed class WalletSite : IAsyncDisposable
     }
 
     public async Task<long> BalanceOfAsync(string owner) =>
-        JsonElement.Parse(await Http.GetStringAsync($"{AnyUrl}/accounts/{owner}")).GetProperty("state").GetProperty("balance").GetInt64();
+        JsonElement.Parse(await Http.GetStringAsync($"{AnyUrl}/accounts/{owner}")).GetProperty("balance").GetInt64();
 
     public async Task<int> CountWorkflowsAsync(string status) =>
         (await Cluster.Calls.GetAsync($"/v1/workflows?status={status}&limit=1000", default)).GetProperty("workflows").GetArrayLength();

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Page;
 
-/// <summary>The wallet example with one declined payout and one failing handler.</summary>
+/// <summary>The <see cref="Wallet"/> with one declined payout and one failing handler.</summary>
 [Long]
 public sealed class CauseAndEffectTests(Chromium browser) : IClassFixture<Chromium>, IDisposable
 {
@@ -43,7 +43,8 @@ public sealed class CauseAndEffectTests(Chromium browser) : IClassFixture<Chromi
         var ofEvent = await CommandLine.RunAsync("explain", "event", "accounts", "2", "--endpoints", site.Endpoints);
         var ofWorkflow = await CommandLine.RunAsync("explain", "workflow", id, "--endpoints", site.Endpoints);
         Assert.Contains("> event accounts #2: Withdrawn, key ann", ofEvent.Output);
-        Assert.All([ofEvent, ofWorkflow], printed => Assert.Contains($"! System.InvalidOperationException: {Declined}", printed.Output));
+        var error = $"! {typeof(Wallet.PayoutDeclinedException).FullName}: {Declined}";
+        Assert.All([ofEvent, ofWorkflow], printed => Assert.Contains(error, printed.Output));
         await browser.ClosePagesAsync();
     }
 

@@ -1,11 +1,14 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.MultiNode.Tests.Services.TwoServices;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorCluster.MultiNode.Tests.Examples;
+namespace ActorCluster.MultiNode.Tests.Services;
 
-/// <summary>The examples Storefront and Ledger. Both tenants have the same customers and order IDs, but other prices.</summary>
+/// <summary>
+/// Two services that share no event class and no database. Both tenants have the same customers and order IDs, but other prices.
+/// </summary>
 [Long]
 [Collection(nameof(RunsAlone))]
 public sealed class TwoServicesTests(ITestOutputHelper output) : IDisposable
@@ -27,8 +30,8 @@ public sealed class TwoServicesTests(ITestOutputHelper output) : IDisposable
         var endpoints = string.Join(',', cluster.Nodes.Select(node => node.Client));
         using var client = new ActorClusterClient(endpoints, retryFor: TimeSpan.FromMinutes(1));
         await Task.WhenAll(Tenants.Select(tenant => client.Spaces.CreateAsync($"tenant-{tenant.Name}")));
-        using var shop = new ExampleService("Storefront", endpoints, _log);
-        using var ledger = new ExampleService("Ledger", endpoints, _log);
+        using var shop = new ServiceProcess(Storefront.Command, endpoints, _log);
+        using var ledger = new ServiceProcess(Ledger.Command, endpoints, _log);
         shop.Restart();
         ledger.Restart();
         await Task.WhenAll(
@@ -67,7 +70,7 @@ public sealed class TwoServicesTests(ITestOutputHelper output) : IDisposable
         });
     }
 
-    private static Task OrderAsync(ExampleService shop, int round) => Task.WhenAll(
+    private static Task OrderAsync(ServiceProcess shop, int round) => Task.WhenAll(
         from tenant in Tenants
         from customer in Customers
         from number in Enumerable.Range(round * OrdersPerKill, OrdersPerKill)

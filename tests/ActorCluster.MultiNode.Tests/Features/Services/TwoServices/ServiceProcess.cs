@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 
-namespace ActorCluster.MultiNode.Tests.Examples;
+namespace ActorCluster.MultiNode.Tests.Services.TwoServices;
 
-/// <summary>An example's web service, in a process and a folder of its own.</summary>
-internal sealed class ExampleService(string name, string endpoints, ConcurrentQueue<string?> log) : IDisposable
+/// <summary>The <see cref="Storefront"/> or the <see cref="Ledger"/>, in a process and a folder of its own.</summary>
+internal sealed class ServiceProcess(string name, string endpoints, ConcurrentQueue<string?> log) : IDisposable
 {
     private const string Listening = "Now listening on: ";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-example-");
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-service-");
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private Process? _process;
     private volatile string? _url;
@@ -18,11 +18,7 @@ internal sealed class ExampleService(string name, string endpoints, ConcurrentQu
     public void Restart()
     {
         Kill();
-        string[] arguments =
-        [
-            (string)AppContext.GetData($"ActorCluster.{name}.Program")!, "--urls=http://127.0.0.1:0", $"--Endpoints={endpoints}",
-            "--Logging:LogLevel:Microsoft.AspNetCore=Warning",
-        ];
+        string[] arguments = [typeof(ServiceProcess).Assembly.Location, name, endpoints];
         var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = _folder.FullName };
         start.RedirectStandardOutput = start.RedirectStandardError = true;
         _process = Process.Start(start)!;
