@@ -4,7 +4,7 @@ namespace ActorCluster.Client.Consumers;
 internal sealed class NextInPipeline(Func<Task> run, Action reportLateCall)
 {
     private readonly TaskCompletionSource<Task> _running = new();
-    private readonly object _gate = new();
+    private readonly Lock _gate = new();
     private bool _isCalled;
     private bool _isClosed;
 
