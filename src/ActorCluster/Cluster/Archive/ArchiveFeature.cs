@@ -99,7 +99,7 @@ internal sealed class ArchiveFeature : Feature
             var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
             watch.Start(root.Background);
             var upload = root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log));
-            demotion.Began += () => upload.NoteEnd(isReplaced: root.Services.Find<NodeHandover>() is { IsReleased: true });
+            demotion.Began += () => upload.NoteEnd(hasHandedOver: root.Services.Find<NodeHandover>() is { IsReleased: true });
             if (settings.RestoresWhenEmpty)
             {
                 root.Background.Add(new FormerClusters(archive, watch).Declaration);

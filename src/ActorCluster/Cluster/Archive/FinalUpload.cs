@@ -32,10 +32,10 @@ internal sealed class FinalUpload(
     private bool IsClaimDecided => watch.Standing is not (ClusterStanding.Unread or ClusterStanding.Pending);
 
     /// <summary>Reports the writes that were accepted too late for the cluster's successor. The later stop then fails.</summary>
-    /// <param name="isReplaced">Whether the archive has all acknowledged writes. Any later entries are the node's own upkeep.</param>
-    public void NoteEnd(bool isReplaced)
+    /// <param name="hasHandedOver">Whether the archive has all acknowledged writes. Any later entries are the node's own upkeep.</param>
+    public void NoteEnd(bool hasHandedOver)
     {
-        if (isReplaced)
+        if (hasHandedOver)
         {
             log.Warning("This instance has handed all its writes to its successor. It refuses writes from now on, and can be stopped.");
             return;

@@ -8,10 +8,10 @@ namespace ActorCluster.Core.Workflows.Flow;
 /// How much of a limit is in use, by one key or by all work. The row exists only while work runs or has just begun.
 /// </summary>
 /// <remarks>
-/// A rate spaces the grants evenly (the generic cell rate algorithm). A grant may come 20 ms before its beat, so that the delays of
-/// timers do not add up. The beats are 2 % further apart for that, so no second has more grants than the rate:
+/// A rate spaces the grants evenly (the generic cell rate algorithm). A grant may come 20 ms before its planned time, so that the delays
+/// of timers do not add up. Those times are 2 % further apart for that, so no second has more grants than the rate:
 /// <code>
-/// 5 a second:   beats at 0, 204, 408, 612, 816, 1020 ms   →   grants at 0, 184, 388, 592, 796, 1000 ms
+/// 5 a second:   planned at 0, 204, 408, 612, 816, 1020 ms   →   grants at 0, 184, 388, 592, 796, 1000 ms
 /// </code>
 /// </remarks>
 /// <param name="limit">The limit.</param>
@@ -21,8 +21,8 @@ internal sealed class LimitUsage(LimitId limit, string? key)
     private const long ToleranceMicros = 20_000;
     private const long ForgetAfterMs = 1000;
 
-    /// <summary>The beat of the last grant; 0 if it no longer matters.</summary>
-    private long _lastBeatUnixMicros;
+    /// <summary>The planned time of the last grant; 0 if it no longer matters.</summary>
+    private long _lastPlannedUnixMicros;
 
     public LimitId Limit => limit;
 
@@ -50,7 +50,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         {
             var reader = new CompactReader(row);
             usage.Running = reader.Number();
-            usage._lastBeatUnixMicros = reader.Number();
+            usage._lastPlannedUnixMicros = reader.Number();
             usage.DueUnixMs = reader.Number();
             usage.HeldLanes.AddRange(reader.List(static (ref from) => from.Bytes().ToArray()));
         }
@@ -77,13 +77,13 @@ internal sealed class LimitUsage(LimitId limit, string? key)
 
     public void Grant(LimitSettings settings, long nowUnixMs)
     {
-        var beat = _lastBeatUnixMicros == 0 ? 0 : _lastBeatUnixMicros + IntervalMicros(settings);
-        _lastBeatUnixMicros = Math.Max(beat, nowUnixMs * 1000);
+        var planned = _lastPlannedUnixMicros == 0 ? 0 : _lastPlannedUnixMicros + IntervalMicros(settings);
+        _lastPlannedUnixMicros = Math.Max(planned, nowUnixMs * 1000);
         Running++;
     }
 
     /// <summary>For a clock that was set back to this time.</summary>
-    public void MoveBackTo(long unixMs) => _lastBeatUnixMicros = Math.Min(_lastBeatUnixMicros, unixMs * 1000);
+    public void MoveBackTo(long unixMs) => _lastPlannedUnixMicros = Math.Min(_lastPlannedUnixMicros, unixMs * 1000);
 
     /// <summary>Sets <see cref="DueUnixMs"/> to the time of the next grant, and after that to the time for removing the row.</summary>
     public void Reschedule(LimitSettings settings, long nowUnixMs)
@@ -92,7 +92,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         DueUnixMs = nowUnixMs < nextGrant ? nextGrant : nextGrant + ForgetAfterMs;
         if (nextGrant == 0 || DueUnixMs <= nowUnixMs)
         {
-            _lastBeatUnixMicros = 0;
+            _lastPlannedUnixMicros = 0;
             DueUnixMs = 0;
         }
     }
@@ -106,7 +106,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
         }
 
         var writer = new RecordWriter();
-        writer.Numbers(Running, _lastBeatUnixMicros, DueUnixMs);
+        writer.Numbers(Running, _lastPlannedUnixMicros, DueUnixMs);
         writer.List(HeldLanes, static (to, lane) => to.Bytes(lane));
         store.Put(WorkflowTables.LimitUsage, RowKey, writer.Written.Span);
     }
@@ -115,7 +115,7 @@ internal sealed class LimitUsage(LimitId limit, string? key)
     private long NextGrantUnixMs(LimitSettings settings)
     {
         var interval = IntervalMicros(settings);
-        return interval == 0 || _lastBeatUnixMicros == 0 ? 0 : (_lastBeatUnixMicros + interval - ToleranceMicros + 999) / 1000;
+        return interval == 0 || _lastPlannedUnixMicros == 0 ? 0 : (_lastPlannedUnixMicros + interval - ToleranceMicros + 999) / 1000;
     }
 
     private long IntervalMicros(LimitSettings settings)
