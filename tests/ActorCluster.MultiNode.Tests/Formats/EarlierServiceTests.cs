@@ -17,7 +17,7 @@ using static ActorCluster.MultiNode.Tests.Formats.RecordedService;
 
 namespace ActorCluster.MultiNode.Tests.Formats;
 
-/// <summary>The cluster, archive and database of a service on 0.9.0 and 0.10.0: see record-service in ActorCluster.Tests/Formats.</summary>
+/// <summary>The cluster, archive and database of a service on 0.9.0 to 0.11.0: see record-service in ActorCluster.Tests/Formats.</summary>
 public sealed class EarlierServiceTests : IAsyncLifetime
 {
     private static readonly string[] Places = ["log", "snapshot"];
@@ -40,6 +40,9 @@ public sealed class EarlierServiceTests : IAsyncLifetime
     [InlineData(12, Origin.Folder)]
     [InlineData(12, Origin.Backup)]
     [InlineData(12, Origin.Archive)]
+    [InlineData(13, Origin.Folder)]
+    [InlineData(13, Origin.Backup)]
+    [InlineData(13, Origin.Archive)]
     public async Task The_workflows_the_check_and_the_parked_stream_go_on(int recording, Origin origin)
     {
         await ZipFile.ExtractToDirectoryAsync(Path.Combine(AppContext.BaseDirectory, "Formats", $"{recording}", "service.zip"), _recorded);
