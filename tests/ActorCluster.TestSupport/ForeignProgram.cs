@@ -50,7 +50,6 @@ public static class ForeignProgram
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
-        "zdump" => WhyMissing(name, "libc-bin") ?? WhyMissing("/usr/share/zoneinfo/tzdata.zi", "tzdata"),
         "prlimit" => WhyMissing(name, "util-linux"),
         "script" => WhyMissing(name, "bsdutils"),
         "postgres" => WhyMissing(name, "postgresql"),

@@ -47,7 +47,7 @@ public static class ActorClusterScheduleServices
     /// <summary>The cluster would refuse these too, but only after an embedded node has replaced its predecessor.</summary>
     private static string? MistakeOf(ScheduleDefinition definition)
     {
-        if (definition.TimeZone is { Length: > 0 } zone && !TimeZoneNames.IsKnown(zone, TimeZoneNames.SystemFolder))
+        if (definition.TimeZone is { Length: > 0 } zone && !TimeZoneNames.IsKnown(zone))
         {
             return $"the time zone '{zone}' is unknown: give a name such as Europe/Berlin";
         }

@@ -1,28 +1,33 @@
 using ActorCluster.Client.Schedules;
 using ActorCluster.Core.Schedules;
 using Cronos;
+using NodaTime;
+using NodaTime.TimeZones;
 
 namespace ActorCluster.Schedules;
 
-/// <summary>The times of a schedule, by this node's time zone database. Times are milliseconds since 1970.</summary>
+/// <summary>The times of a schedule, by Noda Time's zones. Times are milliseconds since 1970.</summary>
 internal sealed class ScheduleCalendar
 {
+    /// <summary>The start of a zone's first period. Unlike <see cref="long.MinValue"/>, it can take an offset.</summary>
+    private const long DistantPastUnixMs = long.MinValue / 2;
+
     /// <summary>Cronos ends in the year 2499.</summary>
     private static readonly long LatestUnixMs = new DateTimeOffset(2499, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
     private readonly ScheduleTiming _timing;
     private readonly CronExpression? _cron;
-    private readonly ITimeZone _zone;
+    private readonly DateTimeZone _zone;
 
     /// <summary>Whether the expression fires in both passes of a repeated hour.</summary>
     private readonly bool _isPeriodic;
 
     /// <exception cref="FormatException">The expression is invalid, or this node does not know the zone.</exception>
-    public ScheduleCalendar(ScheduleTiming timing, TimeZones? zones = null)
+    public ScheduleCalendar(ScheduleTiming timing)
     {
         _timing = timing;
         _cron = timing.Cron.Length == 0 ? null : CronText.Parse(timing.Cron, Shown(timing.Cron));
-        _zone = timing.TimeZone.Length == 0 ? TimeZones.Utc : ZoneOf(timing.TimeZone, zones ?? TimeZones.OfSystem);
+        _zone = timing.TimeZone.Length == 0 ? DateTimeZone.Utc : ZoneOf(timing.TimeZone);
         _isPeriodic = _cron is not null && IsPeriodic(CronText.FieldsOf(timing.Cron));
     }
 
@@ -41,7 +46,7 @@ internal sealed class ScheduleCalendar
     {
         for (var next = NextAfter(unixMs); next is { } each; next = NextAfter(each))
         {
-            var offset = TimeSpan.FromMinutes(_zone.PeriodAt(each).OffsetMs / 60_000);
+            var offset = TimeSpan.FromMinutes(PeriodAt(each).WallOffset.Milliseconds / 60_000);
             yield return DateTimeOffset.FromUnixTimeMilliseconds(each).ToOffset(offset);
         }
     }
@@ -49,11 +54,13 @@ internal sealed class ScheduleCalendar
     /// <summary>Searches one period of the zone after the other. Within each, the clock is a fixed distance from UTC.</summary>
     private long? NextInZone(long afterUnixMs)
     {
-        for (var period = _zone.PeriodAt(afterUnixMs); ; period = _zone.PeriodAt(period.EndUnixMs))
+        for (var period = PeriodAt(afterUnixMs); ; period = _zone.GetZoneInterval(period.End))
         {
+            var start = period.HasStart ? period.Start.ToUnixTimeMilliseconds() : DistantPastUnixMs;
+            var offset = period.WallOffset.Milliseconds;
+
             // Where the clock jumps from 2:00 to 3:00, these are 2:00 and 3:00.
-            var (start, end, offset) = period;
-            var clockBefore = start + (start > 0 ? _zone.PeriodAt(start - 1).OffsetMs : offset);
+            var clockBefore = start + (start > 0 ? PeriodAt(start - 1).WallOffset.Milliseconds : offset);
             var clockAfter = start + offset;
             var isGapAhead = start > afterUnixMs && clockBefore < clockAfter;
             if (isGapAhead && NextOnClock(clockBefore - 1) < clockAfter)
@@ -63,12 +70,14 @@ internal sealed class ScheduleCalendar
 
             var from = Math.Max(afterUnixMs + offset, clockAfter - 1);
             var next = NextOnClock(_isPeriodic ? from : Math.Max(from, clockBefore - 1)) - offset;
-            if (next is null || next < end)
+            if (next is null || !period.HasEnd || next < period.End.ToUnixTimeMilliseconds())
             {
                 return next;
             }
         }
     }
+
+    private ZoneInterval PeriodAt(long unixMs) => _zone.GetZoneInterval(Instant.FromUnixTimeMilliseconds(unixMs));
 
     private long? NextOnClock(long afterMs) =>
         _cron!.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(afterMs).UtcDateTime) is { } next
@@ -80,8 +89,23 @@ internal sealed class ScheduleCalendar
         ? word.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
         : fields[..^3].Any(part => part.AsSpan().ContainsAny("*?-/"));
 
-    private static ITimeZone ZoneOf(string name, TimeZones zones) => zones.Find(name) ?? throw new FormatException(
-        $"this node does not know the time zone '{Shown(name)}': give a name from its time zone database, such as Europe/Berlin");
+    /// <summary>
+    /// <see cref="TimeZoneInfo"/> is not used: on Unix it misplaces negative daylight saving time, as in Dublin, and on Windows it knows
+    /// IANA's names only with ICU.
+    /// </summary>
+    /// <param name="name">IANA's name, or the name on Windows.</param>
+    private static DateTimeZone ZoneOf(string name)
+    {
+        // Noda Time leaves out this zone of IANA's, which has no offset. A stored schedule may name it.
+        if (name == "Factory")
+        {
+            return DateTimeZone.Utc;
+        }
+
+        return DateTimeZoneProviders.Tzdb.GetZoneOrNull(name)
+            ?? DateTimeZoneProviders.Tzdb.GetZoneOrNull(TzdbDateTimeZoneSource.Default.WindowsToTzdbIds.GetValueOrDefault(name, name))
+            ?? throw new FormatException($"this node does not know the time zone '{Shown(name)}': give a name such as Europe/Berlin");
+    }
 
     private static string Shown(string text) => PlainText.OneLine(Sagas.SagaText.Short(text, CronText.MaxLength));
 }

@@ -1,12 +1,10 @@
-using System.Diagnostics;
-using System.Globalization;
-using ActorCluster.Client.Schedules;
 using ActorCluster.Schedules;
+using NodaTime;
 using Xunit;
 
 namespace ActorCluster.Tests.Schedules;
 
-/// <summary>Holds the calendar against a clock that ticks through each change that the C library reports for a zone.</summary>
+/// <summary>Holds the calendar against a clock that ticks through each change of a zone.</summary>
 public sealed class AllZonesTests
 {
     private const long MinuteMs = 60_000;
@@ -14,19 +12,12 @@ public sealed class AllZonesTests
     private const long HourMs = 60 * MinuteMs;
     private const long DayMs = 24 * HourMs;
 
-    [FactNeeding("zdump")]
-    public async Task Each_occurrence_fires_once_at_its_instant_in_every_zone()
+    [Fact]
+    public void Each_occurrence_fires_once_at_its_instant_in_every_zone()
     {
-        // The lines "Z name …" and "L target name" declare zones and links.
-        var names = File.ReadLines(Path.Combine(TimeZoneNames.SystemFolder!, "tzdata.zi")).Select(line => line.Split(' '))
-            .Where(words => words[0] is "Z" or "L").Select(words => words[0] == "Z" ? words[1] : words[2]).ToList();
-        Assert.True(names.Count > 400);
-        Assert.All(names, name => Assert.NotNull(TimeZones.OfSystem.Find(name)));
-
-        // A file lists its changes until 2037 at most, unless they are irregular. Later ones come from its rule.
-        foreach (var years in Tier.Pick<string[]>(["2027,2028", "2040,2041"], ["1990,2060", "2400,2402"]))
+        foreach (var (from, to) in Tier.Pick<(int, int)[]>([(2027, 2028), (2040, 2041)], [(1990, 2060), (2400, 2402)]))
         {
-            var changes = await ChangesAsync(years, names);
+            var changes = DateTimeZoneProviders.Tzdb.Ids.SelectMany(zone => ChangesOf(zone, from, to)).ToList();
             Assert.True(changes.Count > 200);
             Assert.All(changes, Check);
         }
@@ -77,24 +68,12 @@ public sealed class AllZonesTests
         }
     }
 
-    /// <summary>
-    /// For each change, zdump prints the second before it and its first second:
-    /// <c>Europe/Dublin  Sun Mar 28 01:00:00 2027 UT = Sun Mar 28 02:00:00 2027 IST isdst=0 gmtoff=3600</c>.
-    /// </summary>
-    private static async Task<List<Change>> ChangesAsync(string years, List<string> zones)
+    private static IEnumerable<Change> ChangesOf(string zone, int fromYear, int toYear)
     {
-        var start = ForeignProgram.Command("zdump", ["-V", "-c", years, .. zones]);
-        start.RedirectStandardOutput = true;
-        using var zdump = Process.Start(start)!;
-        var lines = (await zdump.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        return [.. lines.Chunk(2).Select(pair => new Change(pair[0][0], InstantOf(pair[1]), OffsetOf(pair[0]), OffsetOf(pair[1])))];
-
-        static long InstantOf(string[] words) => DateTimeOffset
-            .ParseExact(string.Join(' ', words[2..6]), "MMM d HH:mm:ss yyyy", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal)
-            .ToUnixTimeMilliseconds();
-
-        static long OffsetOf(string[] words) => 1000 * long.Parse(words[^1]["gmtoff=".Length..], CultureInfo.InvariantCulture);
+        var (from, to) = (Instant.FromUtc(fromYear, 1, 1, 0, 0), Instant.FromUtc(toYear, 1, 1, 0, 0));
+        var periods = DateTimeZoneProviders.Tzdb[zone].GetZoneIntervals(from, to).ToList();
+        return periods.Zip(periods.Skip(1), (before, after) =>
+            new Change(zone, after.Start.ToUnixTimeMilliseconds(), before.WallOffset.Milliseconds, after.WallOffset.Milliseconds));
     }
 
     private sealed record Change(string Zone, long AtMs, long BeforeMs, long AfterMs);

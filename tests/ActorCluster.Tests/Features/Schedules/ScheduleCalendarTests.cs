@@ -31,13 +31,13 @@ public sealed class ScheduleCalendarTests
     [InlineData("Australia/Lord_Howe", "45 * * * *", "2025-04-05T14:00Z", "06 01:45+11:00, 06 01:45+10:30, 06 02:45+10:30")]
     [InlineData("Pacific/Apia", "0 9 * * *", "2011-12-29T00:00Z", "29 09:00-10:00, 31 00:00+14:00, 31 09:00+14:00")]
     [InlineData("Europe/Berlin", "30 2 * * *", "2025-03-29T00:00Z", "29 02:30+01:00, 30 03:00+02:00, 31 02:30+02:00")]
+    [InlineData("Factory", "@daily", "2025-03-29T00:00Z", "30 00:00+00:00, 31 00:00+00:00, 01 00:00+00:00")]
     [InlineData("W. Europe Standard Time", "@daily", "2025-03-29T00:00Z", "30 00:00+01:00, 31 00:00+02:00, 01 00:00+02:00")]
-    public void Zones_work_with_the_systems_database_and_without_one_as_on_Windows(string zone, string cron, string after, string times) =>
-        Assert.All([TimeZones.OfSystem, new TimeZones(folder: null)], zones =>
-        {
-            var next = new ScheduleCalendar(new(cron, zone), zones).After(UnixMs(after)).Take(3);
-            Assert.Equal(times, string.Join(", ", next.Select(time => time.ToString("dd HH:mmzzz", CultureInfo.InvariantCulture))));
-        });
+    public void A_schedule_follows_the_clocks_of_its_zone(string zone, string cron, string after, string times)
+    {
+        var next = new ScheduleCalendar(new(cron, zone)).After(UnixMs(after)).Take(3);
+        Assert.Equal(times, string.Join(", ", next.Select(time => time.ToString("dd HH:mmzzz", CultureInfo.InvariantCulture))));
+    }
 
     [Theory]
     [InlineData("@hourly")]
@@ -62,14 +62,6 @@ public sealed class ScheduleCalendarTests
             Assert.Equal(expression.GetOccurrences(from, to, zone, fromInclusive: false), actual);
         }
     }
-
-    [Theory]
-    [InlineData("EST5EDT,0/0,J365/25", "2030-01-01T05:00Z", -4)]
-    [InlineData("AAA0BBB,J60/0,300", "2032-02-29T23:59Z", 0)]
-    [InlineData("AAA0BBB,J60/0,300", "2032-03-01T00:00Z", 1)]
-    [InlineData("AAA0BBB,59/0,300", "2032-02-29T00:00Z", 1)]
-    public void A_yearly_rule_may_count_days(string rule, string at, int hours) =>
-        Assert.Equal(hours * 3_600_000L, ZoneRule.Parse(rule).PeriodAt(UnixMs(at)).OffsetMs);
 
     [Theory]
     [InlineData(null, null, "01 12:00+00, 01 18:00+00, 02 00:00+00")]

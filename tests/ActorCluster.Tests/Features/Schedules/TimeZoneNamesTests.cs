@@ -39,13 +39,11 @@ public sealed class TimeZoneNamesTests
     [InlineData("UTC+1", false)]
     [InlineData("UTC+0530", false)]
     [InlineData("UTC01", false)]
-    public void A_host_takes_the_zones_that_a_node_takes_with_or_without_the_systems_database(string zone, bool isKnown)
+    public void A_host_takes_the_zones_that_a_node_takes(string zone, bool isKnown)
     {
         var definition = new ScheduleDefinition(ScheduleTarget.Event("nights")) { Cron = "0 3 * * *", TimeZone = zone };
 
-        Assert.Equal(isKnown, TimeZones.OfSystem.Find(zone) is not null);
+        Assert.Equal(isKnown, Record.Exception(() => new ScheduleCalendar(new("0 3 * * *", zone))) is null);
         Assert.Equal(isKnown, Record.Exception(() => new ServiceCollection().AddSchedule("nightly", definition)) is null);
-        Assert.Equal(isKnown, new TimeZones(folder: null).Find(zone) is not null);
-        Assert.Equal(isKnown, TimeZoneNames.IsKnown(zone, folder: null));
     }
 }
