@@ -59,8 +59,8 @@ public sealed class InputLinesTests
     public async Task AnotherEncodingIsRefusedWithTheLine()
     {
         var error = await Assert.ThrowsAsync<FormatException>(() => ReadAsync([.. "1\n\n"u8, 0xFC]));
-        Assert.StartsWith("line 3 of the input cannot be read: the byte 0xFC at byte 1 is not UTF-8", error.Message);
-        await Assert.ThrowsAsync<FormatException>(() => ReadAsync([0xFF, 0xFE, 0x00, 0xD8, 0x41, 0x00]));
+        Assert.StartsWith("line 3 of the input cannot be read: it is not UTF-8", error.Message);
+        await Assert.ThrowsAsync<FormatException>(() => ReadAsync([.. "\uFEFF"u8, 0xFC]));
     }
 
     [Fact]

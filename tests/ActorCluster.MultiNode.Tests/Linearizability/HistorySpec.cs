@@ -81,7 +81,7 @@ public sealed class HistorySpec : IDisposable
         await File.WriteAllTextAsync(file, $"{Put}\r\n\r\n{Put.Replace("\"1\"", "\"é\"", StringComparison.Ordinal)}", Encoding.Latin1);
         var result = await CommandLine.RunAsync("check", "history", file);
         Assert.Equal(2, result.ExitCode);
-        Assert.StartsWith("error: line 3 of the input cannot be read: the byte 0xE9", result.Error);
+        Assert.StartsWith("error: line 3 of the input cannot be read: it is not UTF-8", result.Error);
 
         await File.WriteAllTextAsync(file, $"{Put}\r\n\r\n", Encoding.Unicode);
         Assert.Equal(0, (await CommandLine.RunAsync("check", "history", file)).ExitCode);

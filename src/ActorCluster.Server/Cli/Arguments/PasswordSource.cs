@@ -28,12 +28,9 @@ internal sealed class PasswordSource(string option, string variable, bool isNew 
     {
         try
         {
-            using var stream = file == "-" ? Stdio.OpenInput() : File.OpenRead(file);
-            using var bytes = new MemoryStream();
-            stream.CopyTo(bytes);
-            return TextBytes.Decode(bytes.ToArray()).Split('\r', '\n')[0];
+            return TextInput.ReadAll(file == "-" ? Stdio.OpenInput() : File.OpenRead(file)).Split('\r', '\n')[0];
         }
-        catch (EncodingException e)
+        catch (FormatException e)
         {
             throw new FormatException($"{option} {file}: save the file as UTF-8", e);
         }

@@ -52,7 +52,7 @@ internal static class SagaCommand
             var name = parsed.GetValue(definition)!;
             var body = new
             {
-                definition = File.Exists(name) ? (object?)JsonOf(TextBytes.Decode(File.ReadAllBytes(name)), name) : name,
+                definition = File.Exists(name) ? (object?)JsonOf(TextInput.ReadAll(File.OpenRead(name)), name) : name,
                 input = JsonOf(parsed.GetValue(input), "the input"),
                 id = NewIdOf(parsed.GetValue(id)),
                 delay = parsed.GetValue(delay),

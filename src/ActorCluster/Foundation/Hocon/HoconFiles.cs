@@ -90,6 +90,6 @@ internal sealed class HoconFiles
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         return length > HoconLimits.Length
             ? throw new HoconException($"{path} is larger than {HoconLimits.Length >> 20} MiB; is it a settings file?")
-            : HoconText.Decode(path, bytes.AsSpan(0, length));
+            : HoconText.Read(path, new MemoryStream(bytes, 0, length));
     }
 }

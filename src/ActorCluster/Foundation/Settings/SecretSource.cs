@@ -13,7 +13,7 @@ internal sealed record SecretSource(string? File, string? Variable, IReadOnlyLis
 
     /// <summary>The secret as it is now, without the white space around it; null if the variable is not set.</summary>
     public string? Read() =>
-        (File is null ? Environment.GetEnvironmentVariable(Variable!) : TextBytes.Decode(System.IO.File.ReadAllBytes(File)))?.Trim();
+        (File is null ? Environment.GetEnvironmentVariable(Variable!) : TextInput.ReadAll(System.IO.File.OpenRead(File)))?.Trim();
 
     public static Dictionary<string, SecretSource> ReadAll(SettingsReader secrets) =>
         secrets.Sections().ToDictionary(section => section.Name, section => ReadOne(section.Reader));

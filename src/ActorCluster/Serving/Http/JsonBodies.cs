@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -125,16 +126,37 @@ internal static class JsonBodies
     {
         RefusePacked(context.Request);
         var body = await RequestBodies.ReadAsync(context);
-        var charset = MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type) ? type.Charset.Value : null;
+        var charset = MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type) ? type.Charset.Value?.Trim('"') : null;
+        var declared = charset?.ToUpperInvariant() is null or "UTF-8" or "UTF8" ? null : EncodingOf(charset);
+
+        // Nearly every body is plain UTF-8, and is not copied.
+        if (declared is null && Utf8.IsValid(body.Span) && !body.Span.StartsWith(Encoding.UTF8.Preamble))
+        {
+            return body;
+        }
+
         try
         {
-            return TextBytes.ToUtf8(body, charset);
+            return Encoding.UTF8.GetBytes(TextInput.ReadAll(new MemoryStream(body.ToArray()), declared));
         }
-        catch (EncodingException e)
+        catch (FormatException e)
         {
             throw new BadRequestException(
-                $"the body cannot be read: {e.Message}. Send UTF-8, or name the encoding in Content-Type, like charset=windows-1252",
-                e.IsUnknown ? StatusCodes.Status415UnsupportedMediaType : StatusCodes.Status400BadRequest);
+                $"the body cannot be read: {e.Message}. Send UTF-8, or name the encoding in Content-Type, like charset=windows-1252");
+        }
+    }
+
+    private static Encoding EncodingOf(string charset)
+    {
+        try
+        {
+            var (encoder, decoder) = (EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
+            return CodePagesEncodingProvider.Instance.GetEncoding(charset, encoder, decoder)
+                ?? Encoding.GetEncoding(charset, encoder, decoder);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new BadRequestException($"the encoding '{charset}' is not known; send UTF-8", StatusCodes.Status415UnsupportedMediaType);
         }
     }
 }

@@ -47,7 +47,7 @@ public sealed class EventTextsSpec(EventTextsSpec.WithReadModel shared) : IClass
         Assert.Equal(HttpStatusCode.Created, (await PostAsync("bodies", Encoding.Latin1.GetBytes(json), "windows-1252")).Status);
         var undeclared = await PostAsync("bodies", Encoding.Latin1.GetBytes(json));
         Assert.Equal(HttpStatusCode.BadRequest, undeclared.Status);
-        Assert.Contains("the byte 0xFC at line 1, byte 11 is not UTF-8", undeclared.Body);
+        Assert.Contains("the byte 0xFC is not UTF-8", undeclared.Body);
         var unknown = await PostAsync("bodies", Encoding.UTF8.GetBytes(json), "klingon");
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, unknown.Status);
         Assert.Contains("'klingon'", unknown.Body);

@@ -27,12 +27,12 @@ public sealed class SagaFilesTests : IDisposable
     }
 
     [Fact]
-    public void An_older_encoding_is_named_with_the_file_and_the_place()
+    public void An_older_encoding_is_named_with_the_file()
     {
         File.WriteAllText(file, Definition, Encoding.Latin1);
         var error = Assert.Single(Assert.Throws<SettingsException>(() => registry.AddFiles(Settings())).Errors);
         Assert.Equal(file, error.Value);
-        Assert.Contains("the byte 0xFC at line 1", error.Rule);
+        Assert.Contains("the byte 0xFC is not UTF-8", error.Rule);
     }
 
     private SagaSettings Settings() => new([file], 3, TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(5));

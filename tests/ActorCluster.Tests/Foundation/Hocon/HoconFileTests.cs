@@ -105,15 +105,15 @@ public sealed class HoconFileTests : IDisposable
     }
 
     [Fact]
-    public void Other_encodings_are_refused_with_the_place()
+    public void Other_encodings_are_refused_with_the_file()
     {
         var file = Path.Combine(_folder, "old.conf");
         File.WriteAllText(file, "a = 1\nname = Zoë", Encoding.Latin1);
-        Assert.StartsWith($"{file}, line 2, column 10: the byte 0xEB is not UTF-8", ErrorOf(file));
+        Assert.StartsWith($"{file}: the byte 0xEB is not UTF-8", ErrorOf(file));
         File.WriteAllBytes(file, Encoding.Unicode.GetBytes("a = 1"));
-        Assert.StartsWith($"{file}, line 1, column 2: there is a zero byte: this is no text, or UTF-16 without a byte", ErrorOf(file));
-        File.WriteAllBytes(file, Encoding.Unicode.GetBytes("a = é"));
-        Assert.Contains("UTF-16 without a byte order mark", ErrorOf(file));
+        Assert.StartsWith($"{file}: there is a zero byte: this is no text, or UTF-16 without a byte", ErrorOf(file));
+        File.WriteAllBytes(file, [.. "\uFEFFa = "u8, 0xEB, .. "\n"u8]);
+        Assert.StartsWith($"{file}: the byte 0xEB is not UTF-8", ErrorOf(file));
     }
 
     [Fact]

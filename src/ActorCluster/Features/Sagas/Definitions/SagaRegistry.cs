@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
@@ -62,7 +63,7 @@ public sealed class SagaRegistry
         {
             try
             {
-                Register(JsonSagaDefinition.Parse(TextBytes.ToUtf8(File.ReadAllBytes(file)), http));
+                Register(JsonSagaDefinition.Parse(Encoding.UTF8.GetBytes(TextInput.ReadAll(File.OpenRead(file))), http));
             }
             catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
             {

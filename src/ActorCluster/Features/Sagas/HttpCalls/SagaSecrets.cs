@@ -103,7 +103,7 @@ internal sealed partial class SagaSecrets(IReadOnlyDictionary<string, SecretSour
                 ? text
                 : throw new SecretUnavailableException($"secret '{name}' is not set at this node, or is not one line of text");
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new SecretUnavailableException($"secret '{name}' cannot be read at this node: {cause.Message}");
         }
