@@ -43,9 +43,9 @@ internal static class NodeCommand
         }
 
         var sections = NodeSettingsReader.Reference().GetConfig("actorcluster").AsEnumerable().Select(section => section.Key);
-        foreach (var section in sections.Where(section => config.HasPath(section) && !config.HasPath($"actorcluster.{section}")))
+        if (sections.FirstOrDefault(section => config.HasPath(section) && !config.HasPath($"actorcluster.{section}")) is { } misplaced)
         {
-            Stdio.Error.WriteLine($"warning: the setting '{section}' has no effect; is 'actorcluster.{section}' meant?");
+            throw new FormatException($"the setting '{misplaced}' would have no effect: write 'actorcluster.{misplaced}', or remove it");
         }
 
         return config;

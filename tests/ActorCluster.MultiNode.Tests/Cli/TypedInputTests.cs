@@ -79,15 +79,17 @@ public sealed class TypedInputTests(CommandLineNode shared)
 
     [Fact]
     [Long]
-    public async Task A_node_warns_of_a_setting_without_its_prefix_and_of_a_log_file_that_it_cannot_write()
+    public async Task A_node_refuses_a_setting_without_its_prefix_and_warns_of_a_log_file_that_it_cannot_write()
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
         var file = Path.Combine(folder, "node.conf");
         await File.WriteAllTextAsync(file, ServedNode.Member("n1") + $"\nactorcluster.log.file = {ConfigFile.Quote($"{file}/log")}");
-        var run = await Tool.RunAsync(OwnProcess.Command(
-            "node", "--config", file, "--name", "n1", "--data", folder, "-D", "keys.quota-bytes=1", "--stop-with-input"));
+        string[] node = ["node", "--config", file, "--name", "n1", "--data", folder, "--stop-with-input"];
+        var refused = await Tool.RunAsync(OwnProcess.Command([.. node, "-D", "keys.quota-bytes=1"]));
+        var run = await Tool.RunAsync(OwnProcess.Command(node));
         Directory.Delete(folder, recursive: true);
-        Assert.Contains("'keys' has no effect", run.Error);
+        Assert.Equal(2, refused.ExitCode);
+        Assert.Contains("'keys' would have no effect", refused.Error);
         Assert.Contains("log.file", run.Error);
     }
 }
