@@ -73,7 +73,6 @@ public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode
     }
 
     [Theory]
-    [InlineData("subscribe")]
     [InlineData("subscribe-from")]
     [InlineData("client-subscribe")]
     [InlineData("list")]
@@ -85,8 +84,7 @@ public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode
         await node.Client.Keys.PutAsync($"{name}/2", "2");
         IAsyncEnumerable<object> items = name switch
         {
-            "subscribe" => node.Node.Topics.SubscribeAsync(name, new(1)),
-            "subscribe-from" => node.Node.Topics.SubscribeFromAsync(name, Core.Events.StartAt.First),
+            "subscribe-from" => node.Node.Api.Topics.SubscribeFromAsync(name, TopicStart.First),
             "client-subscribe" => node.Client.Topics.SubscribeAsync(name, from: 1),
             "list" => node.Client.Keys.ListAsync($"{name}/"),
             _ => node.Client.Keys.WatchAsync($"{name}/", new() { IsPrefix = true, From = revision }),
@@ -108,7 +106,7 @@ public sealed class CarelessCallerSpec(EventNode node) : IClassFixture<EventNode
         await node.Client.Topics.PublishAsync(topic, [new("", "", "1"), new("", "", "2")]);
         IAsyncEnumerable<object> events = topic == "client-loops"
             ? node.Client.Topics.ReceiveAsync(topic, "g", 1)
-            : node.Node.Topics.ReceiveAsync(topic, "g", 1);
+            : node.Node.Api.Topics.ReceiveAsync(topic, "g", 1);
         await using IAsyncEnumerator<object> one = events.GetAsyncEnumerator(), other = events.GetAsyncEnumerator();
 
         await one.MoveNextAsync();

@@ -22,8 +22,7 @@ internal sealed class GroupMember(IGroupCalls calls, TimeSpan hold, TimeProvider
 
     private bool HoldsEvents => _position < _fetched;
 
-    public async IAsyncEnumerable<T> ConsumeAsync<T>(
-        int max, Func<P.Event, GroupMember, T> convert, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync(int max, [EnumeratorCancellation] CancellationToken cancellation)
     {
         try
         {
@@ -32,7 +31,7 @@ internal sealed class GroupMember(IGroupCalls calls, TimeSpan hold, TimeProvider
                 foreach (var next in await FetchAsync(max, cancellation).ConfigureAwait(false))
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    yield return convert(next, this);
+                    yield return new ConsumedEvent(next, this);
                 }
             }
         }

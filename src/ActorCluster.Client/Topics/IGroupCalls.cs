@@ -5,7 +5,7 @@ using P = ActorCluster.Client.Wire.Topics;
 namespace ActorCluster.Client.Topics;
 
 /// <summary>
-/// The calls of one member to its consumer group: over a connection, or inside a node. <see cref="GroupReceiver"/> and
+/// The calls of one member to its consumer group: over a connection, or in a simulation. <see cref="GroupReceiver"/> and
 /// <see cref="GroupMember"/> are the loops that make them. Each implementation repeats its own calls, and throws its own exceptions.
 /// </summary>
 internal interface IGroupCalls
@@ -19,7 +19,7 @@ internal interface IGroupCalls
     /// <summary>Null outside a test's fault mode.</summary>
     FaultInjector? Faults { get; }
 
-    /// <summary>Whether a shared member's loop resumes in its caller's context. Inside a node it does, so seeded runs drive it.</summary>
+    /// <summary>Whether a shared member's loop resumes in its caller's context. In a seeded run it must.</summary>
     bool KeepsContext => false;
 
     /// <summary>Gets the next events of a member that shares the group, or after a while none. The first call joins.</summary>

@@ -98,8 +98,7 @@ public sealed partial class TopicsClient : ITopicsClient
         {
             var name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
             var calls = new GroupCalls(_calls.Bound(), topic, group, name) { RedeliverAfter = options.RedeliverAfter };
-            return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System)
-                .ConsumeAsync(options.MaxEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken);
+            return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System).ConsumeAsync(options.MaxEvents, cancellationToken);
         });
 
     private static EventBatch BatchOf(string topic, NewEvent only)

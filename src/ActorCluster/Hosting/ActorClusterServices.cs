@@ -1,16 +1,10 @@
 using ActorCluster.Breakers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
-using ActorCluster.Compatibility;
-using ActorCluster.Events;
-using ActorCluster.Kv;
-using ActorCluster.ReadModels;
-using ActorCluster.Sagas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Hosting;
 
@@ -44,14 +38,7 @@ public static class ActorClusterServices
             : throw new NotSupportedException("a check starts no node, so its code can use only IActorCluster and the parts of that"));
         services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().CreateClient());
         Add(node => node);
-        Add<IKeyValueStore>(node => node.Keys);
-        Add<ITopics>(node => node.Topics);
-        Add<ISagas>(node => node.Sagas);
-        Add<IReadModels>(node => node.ReadModels);
-        Add(node => node.ReadModels.Controls);
         Add<ICircuitBreakers>(node => node.Breakers);
-        Add(node => node.Shared);
-        services.PostConfigure<LoggerFilterOptions>(MovedLogCategories.CopyRules);
         services.AddHostedService<NodeService>();
         services.AddHealthChecks().AddCheck<NodeHealthCheck>(HealthCheck, tags: ["ready"]);
         return services;

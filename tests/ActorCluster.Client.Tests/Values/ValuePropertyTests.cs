@@ -57,8 +57,7 @@ public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode
             await SendEverywhereAsync(node, application.Services.GetRequiredService<IActorCluster>(), "local", address, IPAddress.Any);
 
             const string Sql = "select * from visits where held_item = $p";
-            var (table, _) = await node.ReadModels.QueryAsync(Sql, new Dictionary<string, object?> { ["p"] = address }, 9, default);
-            Assert.Equal([new(address)], table!.As<Held<IPAddress>>());
+            Assert.Equal([new(address)], (await node.Api.ReadModels.QueryAsync(Sql, new { p = address })).As<Held<IPAddress>>());
             Assert.Equal([new(address)], (await remote.ReadModels.QueryAsync(Sql, new { p = address })).As<Held<IPAddress>>());
             await application.StopAsync();
         }
@@ -77,8 +76,6 @@ public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode
         Same("subscriber", value, stored.DataAs<Held<T>>());
         Same("consumer", value, (await cluster.Topics.ConsumeAsync(name, "a").FirstAsync()).DataAs<Held<T>>());
         Same("receiver", value, (await cluster.Topics.ReceiveAsync(name, "b").FirstAsync()).DataAs<Held<T>>());
-        Same("node's consumer", value, (await node.Topics.ConsumeAsync(name, "c").FirstAsync()).DataAs<Held<T>>());
-        Same("node's receiver", value, (await node.Topics.ReceiveAsync(name, "d").FirstAsync()).DataAs<Held<T>>());
 
         var projection = new Last<Held<T>>();
         var model = new ProjectionClass(new(name, name), work => work(projection)) { Values = node.Values };

@@ -36,7 +36,7 @@ public sealed class DirectionTests
 
     private static readonly string[][] Node =
     [
-        ["Foundation"], ["Log"], ["Serving"], ["Features", "Leaderless"], ["Cluster"], ["Compatibility"], ["Hosting"], [SourceFolders.Top],
+        ["Foundation"], ["Log"], ["Serving"], ["Features", "Leaderless"], ["Cluster"], ["Hosting"], [SourceFolders.Top],
     ];
 
     private static readonly string[][] Foundation =

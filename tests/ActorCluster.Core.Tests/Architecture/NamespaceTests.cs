@@ -7,14 +7,12 @@ namespace ActorCluster.Core.Tests.Architecture;
 /// <summary>An internal type's namespace is its folder, without the layer.</summary>
 public sealed partial class NamespaceTests
 {
-    private const string DocumentedLogCategory = "ActorCluster.RefusalLog";
-
     /// <summary>A file keeps its namespace if it has a public type or one that settings name, or is listed in older-style.txt.</summary>
     [Fact]
     public void Namespaces_of_internal_types_follow_their_folders()
     {
         var types = BoundSource.Product.Types.Where(type => type.ContainingType is null).ToList();
-        var named = NamesInHocon().Append(DocumentedLogCategory).ToHashSet();
+        var named = NamesInHocon();
         var keptFiles = types.Where(type => type.DeclaredAccessibility == Accessibility.Public || named.Contains(type.ToDisplayString()))
             .SelectMany(BoundSource.FilesOf)
             .Concat(File.ReadLines(Path.Combine(Repository.Root, StyleTests.ListFile)).Select(line => line.Split(' ')[0]))

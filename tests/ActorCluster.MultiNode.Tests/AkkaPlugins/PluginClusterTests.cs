@@ -77,7 +77,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
 
         await using (var backup = File.Create(Path.Combine(_folder, BackupFile.RestoreName)))
         {
-            await BackupWriter.WriteAsync(behind.Node, bytes => backup.WriteAsync(bytes).AsTask());
+            await BackupWriter.WriteAsync(behind.Node.Replica, bytes => backup.WriteAsync(bytes).AsTask());
         }
 
         var config = HoconFile.Parse($"{ServedNode.Member("r")}actorcluster.data-directory = {ConfigFile.Quote(_folder)}");

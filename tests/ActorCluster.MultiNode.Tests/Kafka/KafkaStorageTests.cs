@@ -23,7 +23,7 @@ public sealed class KafkaStorageTests(KafkaNode node)
         using var producer = node.Producer($"compression.type={codec},linger.ms=60000,batch.num.messages={values.Length}");
         await Task.WhenAll(values.Select(value => producer.ProduceAsync(topic, new() { Value = Encoding.UTF8.GetBytes(value) })));
 
-        var chunks = await node.Served.Node.InspectAsync(state => state.Get<EventStore>().TopicOf(topic).Log.Chunks);
+        var chunks = await node.Served.Node.Replica.InspectAsync(state => state.Get<EventStore>().TopicOf(topic).Log.Chunks);
         Assert.Equal(codec != "none", chunks.Sum(chunk => chunk.StoredLength) < 100_000);
         Assert.Equal(values, await node.Own.Topics.ReadAsync(topic).Select(each => $"{each.Data}".PadRight(1000)).ToListAsync());
         foreach (var from in new[] { 0, 100 })

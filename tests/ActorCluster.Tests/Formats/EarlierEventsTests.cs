@@ -37,7 +37,7 @@ public sealed partial class EarlierEventsTests
 
         foreach (var topic in new[] { "snapshot", "log" })
         {
-            Assert.Equal(1, await node.Topics.RedriveAsync(topic, "g"));
+            Assert.Equal(1, await node.Api.Topics.RedriveAsync(topic, "g"));
             var received = await node.Topics.Calls.ReceiveAsync(new ReceiveEvents(topic, "g", "m", 10), TimeSpan.Zero, default);
             Assert.Equal(["a2", "a3", "c5"], received.Events.Select(each => each.Event.MessageId));
             if (format == "7")

@@ -27,8 +27,8 @@ public sealed class EarlierSagasTests
         await node.Keys.PutAsync("open", "1");
         foreach (var place in new[] { "snapshot", "log" })
         {
-            (await node.Sagas.RetryAsync($"{place}-stuck")).EnsureSuccess();
-            (await node.Sagas.SignalAsync($"{place}-signal", "go")).EnsureSuccess();
+            (await node.Sagas.Interventions.RetryAsync($"{place}-stuck")).EnsureSuccess();
+            (await node.Sagas.Interventions.SignalAsync($"{place}-signal", "go")).EnsureSuccess();
             await node.PublishAsync("bank", "paid", $"{place}-parent:child", "1");
             foreach (var name in new[] { "stuck", "signal", "parent" })
             {

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
 using Xunit;
 
@@ -79,7 +80,7 @@ internal sealed class RecordedAnswers(string folder)
     private async Task CompareSagasAsync(ClusterNode node)
     {
         var recorded = Read("sagas.json")["sagas"]!.AsArray().Where(saga => (string)saga!["id"]! != RunningSaga);
-        var found = await node.Sagas.ListAsync(null, int.MaxValue, Consistency.Local);
+        var found = (await AskAsync<SagasQueryResult>(node, new SagasQuery(null, int.MaxValue))).Sagas;
         Assert.Equal(
             recorded.Select(saga => saga!.ToJsonString()),
             found.Where(saga => saga.Id != RunningSaga).Select(saga =>
@@ -93,9 +94,8 @@ internal sealed class RecordedAnswers(string folder)
     private async Task CompareReadModelAsync(ClusterNode node)
     {
         var recorded = Read("read-model.json");
-        var (table, rejection) = await node.ReadModels.QueryAsync("select id, kind, total from orders order by id", null, int.MaxValue, default);
-        Assert.Null(rejection);
-        Assert.Equal(recorded["columns"]!.ToJsonString(), JsonSerializer.Serialize(table!.Columns));
+        var table = await node.Queries.SelectAsync("select id, kind, total from orders order by id", int.MaxValue);
+        Assert.Equal(recorded["columns"]!.ToJsonString(), JsonSerializer.Serialize(table.Columns));
         Assert.Equal(recorded["rows"]!.ToJsonString(), JsonSerializer.Serialize(table.Rows));
     }
 

@@ -164,7 +164,7 @@ public sealed class CarelessHostSpec : IDisposable
         using var host = await StartAsync();
         var (registers, counter, canceled) = (NodeOf(host).Registers, NodeOf(host).Shared.Counter("c"), new CancellationToken(true));
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => registers.SetAsync("a", new byte[1], canceled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => registers.SetAsync("a", new byte[1], null, canceled));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => counter.IncrementAsync(1, default, canceled));
 
         Assert.Equal((false, 0L), ((await registers.GetAsync("a")).Value.HasValue, (await counter.GetAsync()).Value));
@@ -198,7 +198,7 @@ public sealed class CarelessHostSpec : IDisposable
         using var host = await StartAsync();
         await host.StopAsync();
 
-        await Assert.ThrowsAsync<ReadUnavailableException>(async () => await NodeOf(host).Topics.ReceiveAsync("t", "g").FirstAsync());
+        await Assert.ThrowsAsync<ReadUnavailableException>(() => NodeOf(host).Topics.FetchAsync("t", "g", "m", 1, LocalCluster.Patience));
     }
 
     [Fact, Long]

@@ -214,7 +214,7 @@ public sealed class ClusterSpec : IAsyncLifetime
         return answer;
     }
 
-    private static NodeStatus Status(ClusterNode node) => node.StatusAsync(CancellationToken.None).Result;
+    private static NodeStatus Status(ClusterNode node) => node.Replica.Status();
 
     private static Task<Answer> PutAsync(ClusterNode node, string key, string value)
     {

@@ -100,7 +100,7 @@ public class FeaturesSpec
         var deadline = DateTime.UtcNow + LocalCluster.Patience;
         while (DateTime.UtcNow < deadline)
         {
-            var (table, _) = await node.ReadModels.QueryAsync("select id || ' ' || status from orders where status <> 'running'", null, 10, default);
+            var table = await node.Queries.SelectAsync("select id || ' ' || status from orders where status <> 'running'", 10);
             if (table is { Rows: [var row] })
                 return (string)row[0]!;
         }

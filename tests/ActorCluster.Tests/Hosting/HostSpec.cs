@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using ActorCluster.Breakers;
 using ActorCluster.Events;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
@@ -31,9 +30,9 @@ public sealed class HostSpec : IDisposable
         {
             using var host = Build(services => services.AddHostedService<LastWords>());
             await host.StartAsync();
-            var keys = host.Services.GetRequiredService<IKeyValueStore>();
+            var keys = host.Services.GetRequiredService<ActorCluster.Client.IKeysClient>();
             await keys.PutAsync("a", "1");
-            Assert.Equal(start == 1 ? null : "said", (await keys.GetAsync("last words"))?.Text);
+            Assert.Equal(start == 1 ? null : "said", (await keys.GetAsync("last words"))?.Value.ToString());
             var checks = host.Services.GetRequiredService<HealthCheckService>();
             Assert.Equal(HealthStatus.Healthy, (await checks.CheckHealthAsync()).Status);
             await host.StopAsync();
@@ -42,35 +41,13 @@ public sealed class HostSpec : IDisposable
     }
 
     [Fact]
-    public async Task Keys_can_be_written_listed_and_deleted_and_only_if_nobody_else_has()
-    {
-        using var host = Build();
-        await host.StartAsync();
-        var keys = host.Services.GetRequiredService<IKeyValueStore>();
-        var first = await keys.PutAsync("k/é", "1");
-        Assert.Equal(first + 1, await keys.PutAsync("k/é", "2"));
-        Assert.False(await keys.PutIfAsync("k/é", "3"u8.ToArray(), version: 1));
-        Assert.True(await keys.PutIfAsync("k/é", "3"u8.ToArray(), version: 2));
-        Assert.False(await keys.PutIfAsync("k/é", "4"u8.ToArray(), version: 0));
-        Assert.True(await keys.PutIfAsync("k/a", "5"u8.ToArray(), version: 0));
-        await keys.PutAsync("l", "6");
-        Assert.Equal(["5", "3"], (await keys.ListAsync("k/")).Select(pair => pair.Text));
-        Assert.Equal(["5", "3", "6"], (await keys.ListAsync("", Consistency.Local)).Select(pair => pair.Text));
-        Assert.True(await keys.DeleteAsync("k/é"));
-        Assert.False(await keys.DeleteAsync("k/é"));
-        Assert.Null(await keys.GetAsync("k/é"));
-        await Assert.ThrowsAsync<CommandFailedException>(() => keys.PutAsync("", "7"));
-        await host.StopAsync();
-    }
-
-    [Fact]
     public async Task What_the_node_logs_goes_to_the_host_and_its_parts_can_be_injected()
     {
         var lines = new Lines();
         using var host = Build(services => services.AddLogging(logging => logging.ClearProviders().AddProvider(lines)));
         await host.StartAsync();
-        Assert.NotNull(host.Services.GetRequiredService<ITopics>());
-        Assert.NotNull(host.Services.GetRequiredService<ISagas>());
+        Assert.NotNull(host.Services.GetRequiredService<ActorCluster.Client.ITopicsClient>());
+        Assert.NotNull(host.Services.GetRequiredService<ActorCluster.Client.ISagasClient>());
         Assert.NotNull(host.Services.GetRequiredService<ICircuitBreakers>());
         var node = host.Services.GetRequiredService<ClusterNode>();
         node.System.EventStream.Publish(new Akka.Event.Warning("/system/endpointManager/peer", GetType(), "Disassociated"));
@@ -193,13 +170,13 @@ public sealed class HostSpec : IDisposable
         {
             await first.StartAsync();
             await first.Services.GetRequiredService<ClusterNode>().WhenServing;
-            (await first.Services.GetRequiredService<ISagas>().StartAsync("old", "slow", "{}")).EnsureSuccess();
+            (await first.Services.GetRequiredService<ClusterNode>().Sagas.StartAsync("old", "slow", "{}")).EnsureSuccess();
             await calls.Reader.ReadAsync(patience.Token);
             await first.StopAsync();
         }
 
         using var host = Build(configure: node => node.AddSaga(saga).AddSaga(quick));
-        var sagas = host.Services.GetRequiredService<ISagas>();
+        var sagas = host.Services.GetRequiredService<ClusterNode>().Sagas;
         await host.Services.GetRequiredService<ClusterNode>().WhenServing;
         (await sagas.StartAsync("new", "quick", "{}")).EnsureSuccess();
         await sagas.WhenEndedAsync("new", patience.Token);
@@ -229,13 +206,13 @@ public sealed class HostSpec : IDisposable
 
     private interface IBank;
 
-    private sealed class Payment(IKeyValueStore keys, IBank bank)
+    private sealed class Payment(ActorCluster.Client.IKeysClient keys, IBank bank)
     {
         public Task<string> PayAsync(SagaStepContext step, CancellationToken cancellationToken) => Task.FromResult($"{keys} {bank}");
     }
 
     /// <summary>Writes while the host is stopping.</summary>
-    private sealed class LastWords(IKeyValueStore keys) : IHostedService
+    private sealed class LastWords(ActorCluster.Client.IKeysClient keys) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -21,15 +21,15 @@ public sealed class NodeWithoutStateSpec : PatientTestKit
 
     private readonly FakeReplica replica;
     private readonly SlowReplica slow;
-    private readonly Topics topics;
+    private readonly TopicService topics;
 
     public NodeWithoutStateSpec()
     {
         replica = new FakeReplica(Sys);
         slow = new SlowReplica(replica);
         var settings = new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20);
-        topics = new Topics(new(slow, new Signals(), settings, TimeProvider.System));
-        new Topics(new(replica, new Signals(), settings, TimeProvider.System)).PublishAsync("t", [new NewEvent("", "k", Encoding.UTF8.GetBytes("{}"))]).Wait(Soon);
+        topics = new TopicService(slow, new Signals(), settings, TimeProvider.System);
+        new TopicService(replica, new Signals(), settings, TimeProvider.System).PublishAsync("t", [new NewEvent("", "k", Encoding.UTF8.GetBytes("{}"))]).Wait(Soon);
     }
 
     [Fact]

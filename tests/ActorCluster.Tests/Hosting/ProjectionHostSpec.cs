@@ -2,7 +2,6 @@ using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
 using ActorCluster.ReadModels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -33,13 +32,12 @@ public sealed class ProjectionHostSpec : IDisposable
         });
         using var host = builder.Build();
         await host.StartAsync();
-        var topics = host.Services.GetRequiredService<ITopics>();
+        var topics = host.Services.GetRequiredService<ClusterNode>().Topics;
         Assert.Null((await topics.PublishAsync("orders", [new NewEvent("sold", "tea", "{}"u8.ToArray()), new NewEvent("sold", "tea", "7"u8.ToArray())])).Failure);
-        var (table, rejection) = await host.Services.GetRequiredService<IReadModels>()
-            .QueryAsync("SELECT item, total FROM sales", null, 10, Consistency.Linearizable, CancellationToken.None);
-        Assert.Null(rejection);
-        Assert.Equal(["tea", 3L], Assert.Single(table!.Rows));
-        var models = host.Services.GetRequiredService<ClusterNode>().ReadModels;
+        var table = await host.Services.GetRequiredService<ActorCluster.Client.IReadModelsClient>()
+            .QueryAsync("SELECT item, total FROM sales");
+        Assert.Equal(["tea", 3L], Assert.Single(table.Rows));
+        var models = host.Services.GetRequiredService<ClusterNode>().Queries;
         await Eventually.HoldsAsync("the status follows the commit", () => models.Status().Single().Position.Value > 0);
         var status = Assert.Single(models.Status());
         Assert.Equal(("sales", 2, 1), (status.Name, status.Position.Value, status.Skipped));
@@ -73,7 +71,7 @@ public sealed class ProjectionHostSpec : IDisposable
     private sealed record Sold;
 
     [Projection("sales", topic: "orders")]
-    private sealed class Sales(Prices prices, IKeyValueStore keys) : Projection<Sold>
+    private sealed class Sales(Prices prices, ActorCluster.Client.IKeysClient keys) : Projection<Sold>
     {
         protected override void Create(ProjectionTables tables)
         {

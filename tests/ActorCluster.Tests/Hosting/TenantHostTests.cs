@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Testing;
@@ -33,7 +32,6 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
         await Host.Clock.SettleAsync();
 
         await AssertEachHasOwnAsync("step");
-        await AssertEachHasOwnAsync("older interface");
     }
 
     [Fact]
@@ -279,12 +277,11 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
         public IKeysClient Keys => field ??= services.GetRequiredService<IKeysClient>();
     }
 
-    private sealed class Steps(Notes notes, IKeyValueStore older)
+    private sealed class Steps(Notes notes)
     {
         public async Task<string> NoteAsync(SagaStepContext step, CancellationToken stop)
         {
             await notes.Keys.PutAsync("step", step.Space!, stop);
-            await older.PutAsync("older interface", step.Space!, stop);
             return "{}";
         }
     }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
 using ActorCluster.Sagas;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
@@ -233,8 +232,7 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
             work.Began.TrySetResult(own);
             await work.Released.Task;
             using var again = SpaceScope.Enter(space);
-            var older = Host.Services.GetRequiredService<IKeyValueStore>();
-            List<Exception?> failures = [await Record.ExceptionAsync(async () => await older.PutAsync("late", ""))];
+            List<Exception?> failures = [];
             foreach (var client in new[] { Host.Cluster, own, work.SharedClient })
             {
                 failures.Add(await Record.ExceptionAsync(() => client.Keys.PutAsync("late", "")));

@@ -105,8 +105,8 @@ public sealed class SeededLocksTests
         {
             _promisedUntil[lease] = Loop.Now + Ttl;
             await node.Replica.Leases.GrantAsync(lease, Ttl.Seconds, CancellationToken.None);
-            var queue =
-                new KeyQueue(node, node.Replica.View.KeyFeed, new SchedulerTime(node.System.Scheduler), ByteString.CopyFromUtf8("lock"));
+            var queue = new KeyQueue(
+                node.Replica, node.Replica.View.KeyFeed, new SchedulerTime(node.System.Scheduler), ByteString.CopyFromUtf8("lock"));
             var own = await queue.JoinAsync(lease, ByteString.Empty);
             var first = queue.WhenFirstAsync(own, CancellationToken.None);
             for (var writes = Loop.Random.Next(6); writes > 0 && !_isOver;)

@@ -104,7 +104,7 @@ internal sealed class SeededNode
     /// <summary>The database of the present process's read models has failed.</summary>
     public bool HasReadModelFailed { get; set; }
 
-    public NodeStatus? Status => Running?.StatusAsync(CancellationToken.None).Result;
+    public NodeStatus? Status => Running?.Replica.Status();
 
     /// <summary>Where the present process is found by the others.</summary>
     public SeededEndpoint? Endpoint { get; private set; }

@@ -13,7 +13,7 @@ public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
     public async Task An_alarm_is_named_and_only_its_own_corruption_ends_a_members_readiness(
         string alarm, string other, bool isOwn, int ready)
     {
-        var member = isOwn ? node.Node.MemberId(node.Node.Name) : 7;
+        var member = isOwn ? node.Node.Replica.MemberId(node.Node.Name) : 7;
         await AlarmAsync("ACTIVATE", alarm, member);
         using var health = await node.Http.GetAsync($"/health?exclude={other}");
         int[] codes = [await CodeAsync("/readyz"), await CodeAsync($"/health?exclude={alarm}&serializable=true")];

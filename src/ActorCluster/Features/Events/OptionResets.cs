@@ -15,7 +15,7 @@ internal static class OptionResets
     /// <param name="given">The options that the caller has named; null: those that differ from the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async Task<(bool IsNew, List<string> Warnings)> ReplaceOptionsAsync(
-        this GroupCalls calls, TopicChange change, ChangedOptions? given, CancellationToken cancellationToken)
+        this GroupCalls calls, TopicChange change, ChangedOptions given, CancellationToken cancellationToken)
     {
         var query = new StoredOptionsQuery(change.Topic, (change as GroupChange)?.Group ?? "");
         Task<StoredOptions> ReadAsync() => calls.AskAsync<StoredOptions>(query, Consistency.Linearizable, cancellationToken);
@@ -39,14 +39,14 @@ internal static class OptionResets
         .Where(option => option.Value.ValueKind != JsonValueKind.Null)
         .Aggregate(ChangedOptions.None, (all, option) => all | Enum.Parse<ChangedOptions>(option.Name, ignoreCase: true));
 
-    private static List<string> Describe<T>(T before, T after, ChangedOptions? given)
+    private static List<string> Describe<T>(T before, T after, ChangedOptions given)
         where T : new()
     {
         List<string> warnings = [], resets = [];
         foreach (var property in typeof(T).GetProperties())
         {
             var (option, was, now) = (Enum.Parse<ChangedOptions>(property.Name), property.GetValue(before), property.GetValue(after));
-            var isGiven = given?.HasFlag(option) ?? !Equals(now, property.GetValue(new T()));
+            var isGiven = given.HasFlag(option);
             if (option == ChangedOptions.IndexByKey && isGiven && !Equals(was, now) && was is true)
             {
                 warnings.Add("the topic keeps its index until it is deleted");

@@ -48,8 +48,6 @@ internal sealed class TopicService
     /// <inheritdoc cref="Signals.Next"/>
     public Signals.Signal NewsOf(string topic) => signals.Next(topic);
 
-    public string NewMemberName() => $"{replica.Name.Name}-{Guid.NewGuid():N}";
-
     /// <summary>Publishes to one topic or several: all events, or none.</summary>
     public async Task<IReadOnlyList<Published>> PublishAllAsync(IEnumerable<Publish> batches, CancellationToken cancellationToken = default)
     {

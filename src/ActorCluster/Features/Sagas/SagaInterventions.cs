@@ -74,7 +74,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     }
 
     /// <summary>Changes a URL or the input, and has the steps that failed tried again.</summary>
-    public async Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken)
+    public async Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default)
     {
         var answer = await MoveAsync(id, saga => Mend(saga, mend), cancellationToken);
         return answer.Failure is null ? await RetryAsync(id, isMended: true, cancellationToken) : answer;

@@ -65,22 +65,10 @@ internal sealed class SagaService
     public Task<Answer> StartAsync(string id, string definition, string input, CancellationToken cancellationToken = default) =>
         StartNamedAsync(id, definition, input, null, cancellationToken);
 
-    public Task<Answer> StartWithAsync(
-        string id, string definition, string input, SagaStartOptions options, CancellationToken cancellationToken = default)
-    {
-        return definition.AsSpan().TrimStart().StartsWith('{')
-            ? StartAsync(id, Registry.ForNew(id, Encoding.UTF8.GetBytes(definition)), input, options, cancellationToken)
-            : StartNamedAsync(id, definition, input, options, cancellationToken);
-    }
-
-    /// <summary>Starts a saga by a definition of its own, which it carries with it.</summary>
-    /// <param name="id">A name of the caller's own.</param>
-    /// <param name="definitionJson">The definition: JSON with HTTP steps.</param>
-    /// <param name="input">JSON.</param>
-    /// <param name="cancellationToken">Gives up waiting; the saga may start all the same.</param>
+    /// <summary>Starts a saga by a definition of its own, which it carries with it: JSON with HTTP steps.</summary>
     public Task<Answer> StartAsync(
-        string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default) =>
-        StartAsync(id, Registry.ForNew(id, definitionJson), input, null, cancellationToken);
+        string id, byte[] definitionJson, string input, SagaStartOptions? options = null, CancellationToken cancellationToken = default) =>
+        StartAsync(id, Registry.ForNew(id, definitionJson), input, options, cancellationToken);
 
     /// <summary>
     /// Executes operations as one command. Sagas that they start are checked as <see cref="StartAsync(string, string, string,
@@ -146,28 +134,6 @@ internal sealed class SagaService
     {
         var answer = await replica.ReadAsync(new SagaQuery(id), level, cancellationToken);
         return (answer.Result as SagaQueryResult)?.Saga;
-    }
-
-    /// <summary>Sagas, ordered by id.</summary>
-    /// <param name="status">Only those; null: all.</param>
-    /// <param name="limit">At most so many; at least 1.</param>
-    /// <param name="level">How fresh.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The limit is less than 1.</exception>
-    /// <exception cref="ReadUnavailableException">No leader confirmed a linearizable read in time.</exception>
-    public async Task<IReadOnlyList<SagaState>> ListAsync(
-        SagaStatus? status, int limit, ReadDemand level, CancellationToken cancellationToken = default)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        var answer = await replica.ReadAsync(new SagasQuery(status, limit), level, cancellationToken);
-        return ((SagasQueryResult)answer.Result!).Sagas;
-    }
-
-    public async Task<IReadOnlyList<SagaState>> SearchAsync(
-        SagasQuery query, ReadDemand level, CancellationToken cancellationToken = default)
-    {
-        var answer = await replica.ReadAsync(query, level, cancellationToken);
-        return (answer.Result as SagasQueryResult)?.Sagas ?? throw new ArgumentException(answer.Rejection!.Message, nameof(query));
     }
 
     /// <summary>Waits until a saga has ended: completed, compensated or stuck. Null where there is no such saga.</summary>

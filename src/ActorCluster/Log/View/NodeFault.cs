@@ -30,10 +30,6 @@ public enum NodeFailureKind
     /// be restored.
     /// </summary>
     NotAdmitted,
-
-    /// <summary>The earlier name of <see cref="Quarantined"/>.</summary>
-    [Obsolete("Use Quarantined.")]
-    ShutOut = Quarantined,
 }
 
 /// <summary>Describes the failure that made a node shut itself down.</summary>

@@ -1,4 +1,5 @@
 using ActorCluster.Backups;
+using ActorCluster.Core.Events;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Nodes;
 using Xunit;
@@ -20,7 +21,7 @@ public sealed class BackupAdviceTests : IDisposable
         await node.GetAsync("/v1/query?sql=select+id+from+m");
         Assert.Empty((await node.RunAsync("snapshot", "save", Backup)).Error);
 
-        await node.Node.Topics.DeleteAsync("t");
+        await node.Node.Topics.ChangeAsync(new DeleteTopic("t"));
         var saved = await node.RunAsync("snapshot", "save", Backup);
 
         Assert.Equal(0, saved.ExitCode);

@@ -66,7 +66,7 @@ public sealed class SideDataTests : IDisposable
         await StartAsync(node);
         await using var client = new ActorClusterClient(node.Client);
         Assert.Equal("v", (await client.Keys.GetAsync("k"))?.Value.ToString());
-        Assert.Equal(2, (await node.Node.Registers.CompareAndSetAsync("r", 1, "2"u8.ToArray())).Version);
+        Assert.Equal(2, (await node.Node.Registers.SetAsync("r", "2"u8.ToArray(), expectedVersion: 1)).Version);
         Assert.Contains("\"value\":5", (await node.GetAsync("/v1/shared/counters/c")).ToString());
 
         static bool Warns(ServedNode served) => served.Node.Replica.Status().Warnings.Any(warning => warning.Contains("scheduled backup"));

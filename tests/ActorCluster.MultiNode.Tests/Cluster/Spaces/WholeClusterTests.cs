@@ -88,7 +88,7 @@ public sealed class WholeClusterTests(WholeClusterTests.Cluster cluster) : IClas
     public async Task The_alarms_of_all_spaces_are_listed_and_disarmed()
     {
         var node = cluster.Node.Node;
-        var raise = $$"""{"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": "{{node.MemberId(node.Name)}}"}""";
+        var raise = $$"""{"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": "{{node.Replica.MemberId(node.Name)}}"}""";
         await cluster.PostAsync("/v3/maintenance/alarm", raise);
         await cluster.PostAsync("/v3/maintenance/alarm", raise, space: "b");
 

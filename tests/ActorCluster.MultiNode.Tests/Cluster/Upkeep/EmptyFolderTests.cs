@@ -25,14 +25,14 @@ public sealed class EmptyFolderTests : IAsyncLifetime
     {
         await StartAsync(Joins, "n1", "n2", "n3");
         var (lost, other) = (_nodes[0], _nodes[1].Node);
-        var (name, oldId) = (lost.Node.Name, other.MemberId(lost.Node.Name));
+        var (name, oldId) = (lost.Node.Name, other.Replica.MemberId(lost.Node.Name));
         await using var client = new ActorClusterClient(lost.Client);
         await client.Keys.PutAsync("k", "v");
 
         await RestartEmptyAsync(lost);
         await JoinAsync(lost);
 
-        await Eventually.HoldsAsync("it votes again", () => other.Members.IsVoter(name) && other.MemberId(name) != oldId);
+        await Eventually.HoldsAsync("it votes again", () => other.Members.IsVoter(name) && other.Replica.MemberId(name) != oldId);
         Assert.Equal(other.ClusterId, lost.Node.ClusterId);
         Assert.Equal("v", (await client.Keys.GetAsync("k"))?.Value.ToString());
     }
@@ -44,7 +44,7 @@ public sealed class EmptyFolderTests : IAsyncLifetime
         await StartAsync(Joins, "n1");
         var (first, learner) = (_nodes[0].Node, await StartBesideAsync("n2", isLearner: true));
         await learner.Node.WhenServing.WaitAsync(ServedNode.Patience);
-        var oldId = first.MemberId(learner.Node.Name);
+        var oldId = first.Replica.MemberId(learner.Node.Name);
 
         await RestartEmptyAsync(learner);
         await JoinAsync(learner);

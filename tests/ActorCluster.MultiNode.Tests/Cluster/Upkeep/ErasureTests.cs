@@ -117,7 +117,7 @@ public sealed class ErasureTests
         await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
 
         // The store deletes no file while a checkpoint is open.
-        using (await node.InspectAsync(state => ((RocksStore)state.Store).Checkpoint()))
+        using (await node.Replica.InspectAsync(state => ((RocksStore)state.Store).Checkpoint()))
         {
             await client.Streams.EraseAsync("people", "ann");
             await Eventually.HoldsAsync("the status warns", Warns);

@@ -71,7 +71,7 @@ public sealed class RejoinTests
     {
         await using var cluster = await FilledCluster.StartAsync(3);
         var (other, victim) = (cluster.Nodes[0].Node, cluster.Nodes[2]);
-        var (name, oldId) = (victim.Node.Name, other.MemberId(victim.Node.Name));
+        var (name, oldId) = (victim.Node.Name, other.Replica.MemberId(victim.Node.Name));
         await other.EnableAuthAsync();
         await DamageJournalAsync(victim);
 
@@ -82,7 +82,7 @@ public sealed class RejoinTests
         Environment.ExitCode = 0;
         await victim.StartAsync();
 
-        await Eventually.HoldsAsync("it votes again", () => other.Members.IsVoter(name) && other.MemberId(name) != oldId);
+        await Eventually.HoldsAsync("it votes again", () => other.Members.IsVoter(name) && other.Replica.MemberId(name) != oldId);
         await victim.Node.WhenServing.WaitAsync(ServedNode.Patience);
         await using var client = TestUsers.ClientOf(victim.Client, "root");
         Assert.Equal(FilledCluster.Value(0), (await client.Keys.GetAsync("k0"))?.Value.ToString());

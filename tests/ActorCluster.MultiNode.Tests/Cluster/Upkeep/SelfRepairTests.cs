@@ -39,7 +39,7 @@ public sealed class SelfRepairTests
         Assert.All(await Task.WhenAll(snapshots), Assert.True);
         foreach (var (index, node) in cluster.Nodes.Select(served => served.Node).Index())
         {
-            var chunks = await node.InspectAsync(state => state.Get<Core.Events.EventStore>().TopicOf("bulk").Log.Chunks);
+            var chunks = await node.Replica.InspectAsync(state => state.Get<Core.Events.EventStore>().TopicOf("bulk").Log.Chunks);
             var place = chunks[(values.Length / 2) + index].Place!.Value;
             Assert.NotNull(place.Checksum);
             var name = ((ActorCluster.Snapshots.EventFile)place.File).Name;
@@ -179,7 +179,7 @@ public sealed class SelfRepairTests
         await leader.Replica.Services.Get<HashComparison>().CompareAsync();
         Assert.Empty(leader.Replica.View.KeySpace.Alarms);
 
-        await leader.InspectAsync(state =>
+        await leader.Replica.InspectAsync(state =>
         {
             var (key, value) = state.Store.Rows(KeyTables.Changes, [], []).First();
             value[1000] ^= 1;
@@ -189,6 +189,6 @@ public sealed class SelfRepairTests
         await leader.Replica.Services.Get<HashComparison>().CompareAsync();
 
         await leader.Replica.CatchUpAsync(default(CancellationToken));
-        Assert.Equal([new(leader.MemberId(leader.Name), 2)], leader.Replica.View.KeySpace.Alarms);
+        Assert.Equal([new(leader.Replica.MemberId(leader.Name), 2)], leader.Replica.View.KeySpace.Alarms);
     }
 }

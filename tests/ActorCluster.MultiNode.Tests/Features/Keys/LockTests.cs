@@ -53,7 +53,7 @@ public sealed class LockTests(SteadyCluster shared) : IDisposable
     {
         await using var served = await ServedNode.AloneAsync();
         using var calls = new EtcdCalls(served.Client);
-        var queue = new KeyQueue(served.Node, served.Node.Replica.View.KeyFeed, TimeProvider.System, Bytes("twice"));
+        var queue = new KeyQueue(served.Node.Replica, served.Node.Replica.View.KeyFeed, TimeProvider.System, Bytes("twice"));
         var lease = await calls.GrantAsync();
         await queue.JoinAsync(lease, Bytes(""));
         var repeated = await queue.JoinAsync(lease, Bytes(""));

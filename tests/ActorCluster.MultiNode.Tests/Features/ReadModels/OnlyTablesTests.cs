@@ -49,7 +49,7 @@ public sealed class OnlyTablesTests
     {
         (await old.Node.Topics.PublishAsync("t", [new NewEvent("", "", """{"id": "a"}"""u8.ToArray())])).EnsureSuccess();
         Assert.Contains("a", (await old.RunAsync("query", "select id from kept")).Output);
-        await old.Node.Topics.DeleteAsync("t");
+        await old.Node.Topics.ChangeAsync(new DeleteTopic("t"));
         var added = await old.AddAsync("n2", settings);
         await Eventually.HoldsAsync("it votes", () => Task.FromResult(added.Node.Members is { Voters.Count: 2, IsJoint: false }));
         return added;

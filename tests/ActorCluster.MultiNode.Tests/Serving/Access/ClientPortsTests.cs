@@ -125,7 +125,7 @@ public sealed class ClientPortsTests : IDisposable
             Assert.NotNull(await FailureAsync(node, files));
         }
 
-        Assert.Equal(2, (await node.Node.StatusAsync(default)).Revision);
+        Assert.Equal(2, node.Node.Replica.Status().Revision);
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         }
 
         await _node.Topics.PublishAllAsync([new("t", [new("", "", "1"u8.ToArray())])]);
-        await foreach (var each in _node.Topics.ReceiveAsync("t", "refusing").Take(1))
+        await foreach (var each in _node.Api.Topics.ReceiveAsync("t", "refusing").Take(1))
         {
             await each.RefuseAsync("private");
         }

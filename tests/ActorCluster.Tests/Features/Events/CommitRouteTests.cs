@@ -39,18 +39,4 @@ public sealed class CommitRouteTests(EventNode node) : IClassFixture<EventNode>
     [InlineData("{'start': [{'id': 's'}]}", "start[0]")]
     public async Task A_wrong_body_is_told_its_cause(string body, string cause) =>
         Assert.Contains(cause, $"{await node.CallAsync(400, Route, body.Replace('\'', '"'))}");
-
-    [Fact]
-    public async Task The_older_interface_does_not_write_a_key_without_its_event()
-    {
-        Assert.True(await WriteAsync(0, "1"u8.ToArray()));
-        Assert.True(await WriteAsync(1, "1"u8.ToArray()));
-
-        await Assert.ThrowsAsync<CommandFailedException>(() => WriteAsync(1, "2"u8.ToArray()));
-
-        Assert.Equal(1, (await node.Client.Keys.GetAsync("older"))?.Version);
-
-        Task<bool> WriteAsync(long version, byte[] data) =>
-            node.Node.Topics.PutAndPublishAsync("older", data, version, [new("older", [new("", "", data) { MessageId = "x" }])]);
-    }
 }

@@ -19,11 +19,11 @@ public sealed class EventErrorTextsTests(EventNode node) : IClassFixture<EventNo
     public async Task An_acknowledgement_after_a_refusal_is_told_that_cause()
     {
         await node.Client.Topics.PublishAsync("refused", [new("", "k", "1")]);
-        await using var events = node.Node.Topics.ReceiveAsync("refused", "g").GetAsyncEnumerator();
+        await using var events = node.Client.Topics.ReceiveAsync("refused", "g").GetAsyncEnumerator();
         await events.MoveNextAsync();
         await events.Current.RefuseAsync("no");
 
-        var failure = await Assert.ThrowsAsync<CommandFailedException>(() => events.Current.AcknowledgeAsync());
+        var failure = await Assert.ThrowsAsync<ActorCluster.Client.ActorClusterException>(() => events.Current.AcknowledgeAsync());
 
         Assert.Contains("it or an earlier event of its key was given back", failure.Message);
     }

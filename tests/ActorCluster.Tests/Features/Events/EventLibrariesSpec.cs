@@ -1,12 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Core.Events;
-using ActorCluster.Events;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-/// <summary>The same stories through the embedded node and through the client.</summary>
+/// <summary>The same stories through the in-process client and through one on the network.</summary>
 public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode>, IDisposable
 {
     private static readonly string[] Keys = ["bad", "bad", "fine"];
@@ -15,32 +13,6 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     private readonly CancellationTokenSource _patience = new(LocalCluster.Patience);
 
     public void Dispose() => _patience.Dispose();
-
-    [Fact]
-    public async Task An_embedded_member_passes_a_bad_event_and_gets_it_again_after_a_redrive()
-    {
-        ITopics topics = node.Node.Topics;
-        await topics.ConfigureGroupAsync("e", "g", new() { MaxAttempts = 2, BackoffMs = 10 });
-        await topics.PublishAllAsync([new("e", [.. Keys.Select(key => new Core.Events.NewEvent("", key, "1"u8.ToArray()))])]);
-        List<(long, int)> seen = [];
-        await foreach (var each in topics.ReceiveAsync("e", "g", null, _patience.Token).Take(5))
-        {
-            seen.Add((each.Offset.Value, each.Delivery));
-            await each.ExtendAsync();
-            await (seen.Count is 1 or 3 ? each.RefuseAsync("no") : each.AcknowledgeAsync());
-            if (seen.Count == 4)
-            {
-                Assert.Equal(1, await topics.RedriveAsync("e", "g"));
-            }
-        }
-
-        Assert.Equal(Deliveries, seen);
-        Assert.True(await topics.ListGroupsAsync("e") is [{ Position: 3, Lag: 0, Members: [] }]);
-        await topics.SeekAsync("e", "g", StartAt.Last);
-        Assert.Equal(1, (await topics.ReceiveAsync("e", "g", null, _patience.Token).FirstAsync()).Delivery);
-        Assert.Equal(2, (await topics.ReceiveAsync("e", "g", null, _patience.Token).FirstAsync()).Delivery);
-        Assert.True(await topics.ListGroupsAsync("e") is [{ DeadLetters: 1 }]);
-    }
 
     [Fact]
     public async Task A_group_shows_the_failure_at_which_it_stands()
@@ -99,12 +71,12 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     [Fact]
     public async Task Members_that_take_one_event_at_a_time_leave_the_others_to_idle_members()
     {
-        ITopics topics = node.Node.Topics;
+        var topics = node.Node.Api.Topics;
         await node.CallAsync(201, "POST jobs/events", """{"events": [1, 2, 3]}""");
         await using var embedded = topics.ReceiveAsync("jobs", "g", maxEvents: 1).GetAsyncEnumerator(_patience.Token);
         await using var remote = node.Client.Topics.ReceiveAsync("jobs", "g", maxEvents: 1).GetAsyncEnumerator(_patience.Token);
         Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
-        Assert.True(await topics.ListGroupsAsync("jobs") is [{ Members: [{ Held: 1 }, { Held: 1 }] }]);
+        Assert.True(await node.Node.Topics.ListGroupsAsync("jobs") is [{ Members: [{ Held: 1 }, { Held: 1 }] }]);
     }
 
     [Theory]
@@ -112,16 +84,14 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     [InlineData("client")]
     public async Task An_exclusive_member_releases_events_that_it_got_again_after_a_seek(string topic)
     {
-        ITopics topics = node.Node.Topics;
+        var topics = topic.EndsWith("client") ? node.Client.Topics : node.Node.Api.Topics;
         await node.CallAsync(201, $"POST {topic}/events", "1");
-        var acknowledgements = topic == "client"
-            ? node.Client.Topics.ConsumeAsync(topic, "g", _patience.Token).Select(each => (Func<Task>)(() => each.AcknowledgeAsync()))
-            : topics.ConsumeAsync(topic, "g", _patience.Token).Select(each => (Func<Task>)(() => each.AcknowledgeAsync()));
+        var acknowledgements = topics.ConsumeAsync(topic, "g", _patience.Token).Select(each => (Func<Task>)(() => each.AcknowledgeAsync()));
         await using (var member = acknowledgements.GetAsyncEnumerator())
         {
             Assert.True(await member.MoveNextAsync());
             await member.Current();
-            await topics.SeekAsync(topic, "g", StartAt.First);
+            await topics.SeekAsync(topic, "g", TopicStart.First);
             Assert.True(await member.MoveNextAsync());
         }
 
@@ -135,14 +105,12 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     [InlineData("forward-client")]
     public async Task An_exclusive_member_drops_the_events_that_a_seek_has_passed(string topic)
     {
-        ITopics topics = node.Node.Topics;
+        var topics = topic.EndsWith("client") ? node.Client.Topics : node.Node.Api.Topics;
         await node.CallAsync(201, $"POST {topic}/events", """{"events": [1, 2, 3, 4]}""");
-        var events = topic == "forward-client"
-            ? node.Client.Topics.ConsumeAsync(topic, "g").Select(each => (each.Offset, (Func<Task>)(() => each.AcknowledgeAsync())))
-            : topics.ConsumeAsync(topic, "g").Select(each => (each.Offset.Value, (Func<Task>)(() => each.AcknowledgeAsync())));
+        var events = topics.ConsumeAsync(topic, "g").Select(each => (each.Offset, (Func<Task>)(() => each.AcknowledgeAsync())));
         await using IAsyncEnumerator<(long Offset, Func<Task> Acknowledge)> member = events.GetAsyncEnumerator(_patience.Token);
         Assert.True(await member.MoveNextAsync());
-        await topics.SeekAsync(topic, "g", StartAt.Last);
+        await topics.SeekAsync(topic, "g", TopicStart.Last);
         await member.Current.Acknowledge();
         Assert.True(await member.MoveNextAsync());
         Assert.Equal(4, member.Current.Offset);
@@ -153,12 +121,10 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     [InlineData("extend-client")]
     public async Task An_extension_shortens_no_other_hold_and_fails_once_its_own_event_is_lost(string topic)
     {
-        ITopics topics = node.Node.Topics;
+        var topics = topic.EndsWith("client") ? node.Client.Topics : node.Node.Api.Topics;
         await topics.ConfigureGroupAsync(topic, "g", new() { RedeliverAfterMs = 600_000 });
         await node.CallAsync(201, $"POST {topic}/events", """{"events": [1, 2]}""");
-        var extensions = topic == "extend-client"
-            ? node.Client.Topics.ReceiveAsync(topic, "g").Select(each => (Func<TimeSpan, Task>)(time => each.ExtendAsync(time)))
-            : topics.ReceiveAsync(topic, "g").Select(each => (Func<TimeSpan, Task>)(time => each.ExtendAsync(time)));
+        var extensions = topics.ReceiveAsync(topic, "g").Select(each => (Func<TimeSpan, Task>)(time => each.ExtendAsync(time)));
         await using var member = extensions.GetAsyncEnumerator(_patience.Token);
         Assert.True(await member.MoveNextAsync());
 
@@ -172,12 +138,12 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
     [Fact]
     public async Task A_put_and_its_events_happen_together_or_not_at_all()
     {
-        Publish[] embedded = [new("p", [new("", "embedded", "1"u8.ToArray())])];
+        EventBatch[] embedded = [new("p", [new("", "embedded", "1")])];
         EventBatch[] remote = [new("p", [new("", "client", "2") { Headers = new Dictionary<string, string> { ["Name"] = "v" } }])];
-        Assert.True(await node.Node.Topics.PutAndPublishAsync("k", "1"u8.ToArray(), 0, embedded));
+        Assert.True(await node.Node.Api.Topics.PutAndPublishAsync("k", "1"u8.ToArray(), 0, embedded));
         Assert.False(await node.Client.Topics.PutAndPublishAsync("k", "2", 0, remote));
         Assert.True(await node.Client.Topics.PutAndPublishAsync("k", "2", 1, remote));
-        Assert.False(await node.Node.Topics.PutAndPublishAsync("k", "3"u8.ToArray(), 1, embedded));
+        Assert.False(await node.Node.Api.Topics.PutAndPublishAsync("k", "3"u8.ToArray(), 1, embedded));
         var last = await node.Client.Topics.SubscribeFromAsync("p", TopicStart.Last, _patience.Token).FirstAsync();
         Assert.Equal((2, "client", "v"), (last.Offset, last.Key, last.Headers["Name"]));
     }
@@ -188,11 +154,11 @@ public sealed class EventLibrariesSpec(EventNode node) : IClassFixture<EventNode
         await node.Client.Topics.ConfigureAsync("s", new() { MaxEvents = 1 });
         EventBatch two = new("s", [new("", "", "1"), new("", "", "2")]);
         await node.Client.Topics.PublishAllAsync([two, two with { Topic = "s2" }]);
-        await using var embedded = node.Node.Topics.SubscribeFromAsync("s", StartAt.First, _patience.Token).GetAsyncEnumerator();
+        await using var embedded = node.Node.Api.Topics.SubscribeFromAsync("s", TopicStart.First, _patience.Token).GetAsyncEnumerator();
         await using var remote = node.Client.Topics.SubscribeFromAsync("s", TopicStart.First, _patience.Token).GetAsyncEnumerator();
         Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
         await node.Client.Topics.PublishAllAsync([two with { ExpectedLastOffset = 2 }]);
-        Assert.Equal(4, (await Assert.ThrowsAsync<EventsRemovedException>(() => embedded.MoveNextAsync().AsTask())).First.Value);
+        Assert.EndsWith("there is 4", (await Assert.ThrowsAsync<ActorClusterException>(() => embedded.MoveNextAsync().AsTask())).Message);
         Assert.EndsWith("there is 4", (await Assert.ThrowsAsync<ActorClusterException>(() => remote.MoveNextAsync().AsTask())).Message);
         Assert.Contains(await node.Client.Topics.ListAsync(), topic => topic is { Topic: "s2", Events: 2 });
     }

@@ -23,7 +23,7 @@ public sealed partial class EventRoutesSpec
     {
         var reason = new string('x', 999) + "🍵" + new string('x', 3_000_000);
         await node.CallAsync(201, "POST wordy/events", "1");
-        await using var embedded = node.Node.Topics.ReceiveAsync("wordy", "a").GetAsyncEnumerator();
+        await using var embedded = node.Node.Api.Topics.ReceiveAsync("wordy", "a").GetAsyncEnumerator();
         await using var remote = node.Client.Topics.ReceiveAsync("wordy", "b").GetAsyncEnumerator();
         Assert.True(await embedded.MoveNextAsync() && await remote.MoveNextAsync());
 

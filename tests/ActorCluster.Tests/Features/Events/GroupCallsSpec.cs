@@ -46,7 +46,7 @@ public sealed class GroupCallsSpec : PatientTestKit
     public async Task Only_one_waiting_member_tries_to_stand_in_for_a_silent_one()
     {
         var replica = new FakeReplica(Sys);
-        var topics = new Topics(new(replica, new Signals(), Settings, _clock));
+        var topics = new TopicService(replica, new Signals(), Settings, _clock);
         await topics.ConfigureGroupAsync("t", "g", new() { RedeliverAfterMs = 600_000, SessionTimeoutMs = 9000 });
         await HoldAnEventAsync(replica);
         var events = Enumerable.Range(0, 40).Select(key => new Core.Events.NewEvent("", $"{key}", "1"u8.ToArray()));
@@ -77,7 +77,7 @@ public sealed class GroupCallsSpec : PatientTestKit
 
     private async Task<long> HoldAnEventAsync(FakeReplica replica)
     {
-        var topics = new Topics(new(replica, new Signals(), Settings, _clock));
+        var topics = new TopicService(replica, new Signals(), Settings, _clock);
         await topics.PublishAsync("t", [new Core.Events.NewEvent("type", "key", "1"u8.ToArray())]);
         return (await topics.Calls.ReceiveAsync(new ReceiveEvents("t", "g", "m", 1), TimeSpan.Zero, default)).Generation;
     }

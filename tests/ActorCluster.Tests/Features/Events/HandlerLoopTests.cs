@@ -5,7 +5,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-/// <summary>Each story runs through the embedded node and through the client, on a topic with two events.</summary>
+/// <summary>Each story runs through the in-process client and through one on the network, on a topic with two events.</summary>
 public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>, IDisposable
 {
     private const long ShortHoldMs = 8000;
@@ -16,7 +16,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
 
     public static TheoryData<bool> Libraries => [true, false];
 
-    private Topics Topics => node.Node.Topics;
+    private TopicService Topics => node.Node.Topics;
 
     public void Dispose() => _stop.Dispose();
 
@@ -27,7 +27,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
         var group = await HandleAsync(isEmbedded, offset => offset == 1 ? throw new TaskCanceledException("no bank") : _stop.CancelAsync());
 
         Assert.Equal((2, 1, "no bank"), (group.Position, group.DeadLetters, Assert.Single(_failures).Message));
-        var dead = await Topics.SubscribeFromAsync($"{_topic}.g.dead", StartAt.First).FirstAsync();
+        var dead = await Topics.SubscribeAsync($"{_topic}.g.dead", Offset.First).FirstAsync();
         Assert.Equal("TaskCanceledException: no bank", dead.Headers["dead-letter-reason"]);
     }
 
@@ -36,11 +36,10 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task An_extension_without_a_time_keeps_the_longer_time_of_a_handler(bool isEmbedded)
     {
         await PublishAsync(holdMs: 600_000);
-        await Topics.SeekAsync(_topic, "g", StartAt.Last);
+        await SeekToLastAsync();
         long? untilUnixMs = null;
-        await EndAsync(isEmbedded
-            ? Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => WorkAsync(each.ExtendAsync), null, _stop.Token)
-            : node.Client.Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => WorkAsync(each.ExtendAsync), null, _stop.Token));
+        await EndAsync(TopicsOf(isEmbedded)
+            .ReceiveAsync(_topic, "g").HandleAsync((each, _) => WorkAsync(each.ExtendAsync), null, _stop.Token));
         Assert.True(untilUnixMs > DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds());
 
         async Task WorkAsync(Func<TimeSpan?, CancellationToken, Task> extend)
@@ -56,12 +55,10 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task A_short_extension_does_not_cost_a_handler_its_event(bool isEmbedded)
     {
         await PublishAsync(holdMs: 600_000);
-        await Topics.SeekAsync(_topic, "g", StartAt.Last);
+        await SeekToLastAsync();
         var (instant, leftMs) = (TimeSpan.FromMilliseconds(1), 0L);
-        var member = isEmbedded
-            ? Topics.ReceiveAsync(_topic, "g").HandleAsync((each, token) => WorkAsync(each.ExtendAsync(instant, token)), null, _stop.Token)
-            : node.Client.Topics.ReceiveAsync(_topic, "g")
-                .HandleAsync((each, token) => WorkAsync(each.ExtendAsync(instant, token)), null, _stop.Token);
+        var member = TopicsOf(isEmbedded).ReceiveAsync(_topic, "g")
+            .HandleAsync((each, token) => WorkAsync(each.ExtendAsync(instant, token)), null, _stop.Token);
         var group = await EndAsync(member);
         Assert.Equal((2, 0, true), (group.Position, group.DeadLetters, leftMs > 0));
 
@@ -77,10 +74,10 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task An_event_is_still_extended_after_the_extension_of_its_handler_has_failed()
     {
         await PublishAsync(ShortHoldMs);
-        var member = Topics.ReceiveAsync(_topic, "g").HandleAsync(
+        var member = TopicsOf(isEmbedded: true).ReceiveAsync(_topic, "g").HandleAsync(
             async (each, token) =>
             {
-                await Assert.ThrowsAsync<CommandFailedException>(() => each.ExtendAsync(TimeSpan.FromDays(2), token));
+                await Assert.ThrowsAsync<ActorClusterException>(() => each.ExtendAsync(TimeSpan.FromDays(2), token));
                 await UntilExtendedAsync();
                 await _stop.CancelAsync();
             },
@@ -93,7 +90,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task The_member_goes_on_after_the_group_has_taken_its_event_back(bool isEmbedded)
     {
         var group = await HandleAsync(
-            isEmbedded, offset => offset == 1 ? Topics.SeekAsync(_topic, "g", StartAt.Last) : _stop.CancelAsync());
+            isEmbedded, offset => offset == 1 ? SeekToLastAsync() : _stop.CancelAsync());
         Assert.Equal(2, group.Position);
         Assert.Contains("is fenced", Assert.Single(_failures).Message);
     }
@@ -122,7 +119,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task Later_events_are_extended_after_the_handler_has_given_its_own_up()
     {
         await PublishAsync(ShortHoldMs);
-        var member = Topics.ReceiveAsync(_topic, "g").HandleAsync(
+        var member = TopicsOf(isEmbedded: true).ReceiveAsync(_topic, "g").HandleAsync(
             async (each, token) =>
             {
                 await each.DeadLetterAsync("no", token);
@@ -138,10 +135,10 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     public async Task A_handler_whose_event_is_lost_is_canceled()
     {
         await PublishAsync(holdMs: 1000);
-        var member = Topics.ReceiveAsync(_topic, "g").HandleAsync(
+        var member = TopicsOf(isEmbedded: true).ReceiveAsync(_topic, "g").HandleAsync(
             async (_, token) =>
             {
-                await Topics.SeekAsync(_topic, "g", StartAt.Last, CancellationToken.None);
+                await SeekToLastAsync();
                 await new TaskCompletionSource().Task.WaitAsync(token);
             },
             failed: (_, cause) =>
@@ -153,6 +150,10 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
         Assert.Equal(1, (await EndAsync(member)).Position);
         Assert.Contains("has taken its event back", _failures[0].Message);
     }
+
+    private ITopicsClient TopicsOf(bool isEmbedded) => isEmbedded ? node.Node.Api.Topics : node.Client.Topics;
+
+    private Task SeekToLastAsync() => Topics.ChangeAsync(new SeekGroup(_topic, "g", StartAt.Last));
 
     private async Task UntilExtendedAsync()
     {
@@ -175,9 +176,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
     private async Task<GroupStatus> HandleAsync(bool isEmbedded, Func<long, Task> handle, long holdMs = 60_000)
     {
         await PublishAsync(holdMs);
-        var member = isEmbedded
-            ? Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => handle(each.Offset.Value), Failed, _stop.Token)
-            : node.Client.Topics.ReceiveAsync(_topic, "g").HandleAsync((each, _) => handle(each.Offset), Failed, _stop.Token);
+        var member = TopicsOf(isEmbedded).ReceiveAsync(_topic, "g").HandleAsync((each, _) => handle(each.Offset), Failed, _stop.Token);
         return await EndAsync(member);
 
         void Failed(object each, Exception cause) => _failures.Add(cause);

@@ -10,14 +10,14 @@ namespace ActorCluster.Tests.Events;
 /// <summary>A node that has not yet applied what another one has acknowledged.</summary>
 public sealed class LaggingNodeSpec : PatientTestKit
 {
-    private readonly Topics _leader;
-    private readonly Topics _lagging;
+    private readonly TopicService _leader;
+    private readonly TopicService _lagging;
 
     public LaggingNodeSpec()
     {
         var (current, settings) = (new FakeReplica(Sys), new EventSettings(TimeSpan.FromSeconds(30), 10, 1000));
-        _leader = new Topics(new(current, new Signals(), settings, TimeProvider.System));
-        _lagging = new Topics(new(new Lagging(current, new FakeReplica(Sys)), new Signals(), settings, TimeProvider.System));
+        _leader = new TopicService(current, new Signals(), settings, TimeProvider.System);
+        _lagging = new TopicService(new Lagging(current, new FakeReplica(Sys)), new Signals(), settings, TimeProvider.System);
     }
 
     [Fact]

@@ -18,11 +18,11 @@ public sealed class LargeBacklogTests : PatientTestKit
     {
         var replica = new FakeReplica(Sys);
         var settings = new EventSettings(TimeSpan.FromMinutes(10), MaxFetchEvents: 100, MaxFetchBytes: 1000);
-        var topics = new Topics(new(replica, new Signals(), settings, TimeProvider.System));
+        var topics = new TopicService(replica, new Signals(), settings, TimeProvider.System);
         var data = new byte[1_000_000];
         foreach (var key in Enumerable.Repeat("held", megabytes).Append("free"))
         {
-            (await topics.PublishAsync("t", [new NewEvent("", key, data)], default)).EnsureSuccess();
+            (await topics.PublishAsync("t", [new NewEvent("", key, data)])).EnsureSuccess();
         }
 
         var receive = new ReceiveEvents("t", "g", "m", 1);

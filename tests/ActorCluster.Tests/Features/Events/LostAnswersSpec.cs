@@ -18,12 +18,12 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     private static readonly EventSettings Settings = new(TimeSpan.FromSeconds(30), 10, 1000);
 
     private readonly FakeReplica _replica;
-    private readonly Topics _topics;
+    private readonly TopicService _topics;
 
     public LostAnswersSpec()
     {
         _replica = new FakeReplica(Sys);
-        _topics = new Topics(new(_replica, new Signals(), Settings, TimeProvider.System));
+        _topics = new TopicService(_replica, new Signals(), Settings, TimeProvider.System);
     }
 
     public async Task InitializeAsync()
@@ -37,17 +37,10 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     [Fact]
     public async Task A_member_at_a_node_that_is_far_behind_uses_no_attempts()
     {
-        var behind = new Topics(new(new FarBehind(_replica, calls: 3), new Signals(), Settings, TimeProvider.System));
-        await using var events = behind.ReceiveAsync("t", "g").GetAsyncEnumerator();
+        var behind = new TopicService(new FarBehind(_replica, calls: 3), new Signals(), Settings, TimeProvider.System);
+        await using var events = new ServiceGroupCalls(behind, "t", "g", "m").Share().GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(LocalCluster.Patience));
         Assert.Equal(1, events.Current.Delivery);
-    }
-
-    [Fact]
-    public async Task A_subscription_waits_for_a_node_that_is_far_behind()
-    {
-        var behind = new Topics(new(new FarBehind(_replica, calls: 1), new Signals(), Settings, TimeProvider.System));
-        Assert.Equal(1, (await behind.SubscribeFromAsync("t", StartAt.First).FirstAsync()).Offset.Value);
     }
 
     [Fact]
@@ -55,7 +48,7 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     {
         await Assert.ThrowsAsync<CommandFailedException>(async () =>
         {
-            await foreach (var each in _topics.ReceiveAsync("t", "g"))
+            await foreach (var each in new ServiceGroupCalls(_topics, "t", "g", "m").Share())
             {
                 await each.RefuseAsync("later", TimeSpan.FromSeconds(-1));
             }
@@ -68,9 +61,9 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     {
         await Assert.ThrowsAsync<CommandFailedException>(async () =>
         {
-            await foreach (var each in _topics.ConsumeAsync("t", "alone"))
+            await foreach (var each in new ServiceGroupCalls(_topics, "t", "alone", "m").Consume())
             {
-                await _topics.DeleteGroupAsync("t", "alone");
+                await _topics.ChangeAsync(new DeleteGroup("t", "alone"));
                 await each.AcknowledgeAsync();
             }
         });
@@ -82,23 +75,12 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     [InlineData(true)]
     public async Task An_exclusive_member_that_is_canceled_in_a_fetch_releases_its_events_unless_the_group_is_deleted(bool isDeleted)
     {
-        var replica = new CanceledOnce(_replica, () => isDeleted ? _topics.DeleteGroupAsync("t", "x") : Task.CompletedTask);
-        var events = new Topics(new(replica, new Signals(), Settings, TimeProvider.System)).ConsumeAsync("t", "x");
+        var replica = new CanceledOnce(_replica, () => isDeleted ? _topics.ChangeAsync(new DeleteGroup("t", "x")) : Task.CompletedTask);
+        var events = new ServiceGroupCalls(new(replica, new Signals(), Settings, TimeProvider.System), "t", "x", "m").Consume();
 
         await Assert.ThrowsAsync<OperationCanceledException>(async () => await events.FirstAsync());
 
         Assert.Equal(isDeleted ? [30_000] : [30_000, 1], replica.HoldsMs);
-    }
-
-    [Fact]
-    public async Task Each_loop_over_the_events_of_an_exclusive_group_is_another_member()
-    {
-        var events = _topics.ConsumeAsync("t", "x");
-
-        Assert.NotEqual(await MemberAsync(), await MemberAsync());
-
-        ValueTask<string> MemberAsync() =>
-            events.Select(_ => _replica.Ask<GroupResult>(new GroupQuery("t", "x")).Delivery!.Member).FirstAsync();
     }
 
     [Fact]

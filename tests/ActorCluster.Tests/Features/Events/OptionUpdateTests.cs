@@ -41,12 +41,12 @@ public sealed class OptionUpdateTests(EventNode node) : IClassFixture<EventNode>
     public async Task A_replacement_warns_of_the_options_that_it_resets_without_naming_them()
     {
         var log = new WarningList();
-        var topics = new Topics(new(node.Node, new Signals(), node.Node.Settings.Events, TimeProvider.System, log));
+        var topics = new TopicService(node.Node.Replica, new Signals(), node.Node.Settings.Events, TimeProvider.System, log);
         await node.CallAsync(201, "PUT reset", """{"duplicateWindowMs": 86400000, "maxEvents": 5}""");
 
         var reply = await node.CallAsync(200, "PUT reset", """{"maxAgeMs": 7, "maxEvents": 0}""");
-        await topics.ConfigureAsync("reset", new() { MaxBytes = 1 });
-        await topics.ConfigureAsync("reset", new() { MaxBytes = 2 });
+        await topics.Calls.ReplaceOptionsAsync(new ConfigureTopic("reset", new() { MaxBytes = 1 }), ChangedOptions.MaxBytes, default);
+        await topics.Calls.ReplaceOptionsAsync(new ConfigureTopic("reset", new() { MaxBytes = 2 }), ChangedOptions.MaxBytes, default);
 
         Assert.Contains("reset duplicateWindowMs (was 86400000);", $"{reply}");
         Assert.Contains("maxAgeMs (was 7)", Assert.Single(log.Warnings));

@@ -11,7 +11,7 @@ public sealed class RepeatedRefusalsSpec(EventNode node) : IClassFixture<EventNo
     public async Task An_embedded_member_keeps_the_next_delivery()
     {
         await PrepareAsync("embedded");
-        await using var events = node.Node.Topics.ReceiveAsync("embedded", "g").GetAsyncEnumerator();
+        await using var events = node.Node.Api.Topics.ReceiveAsync("embedded", "g").GetAsyncEnumerator();
         await events.MoveNextAsync();
         var first = events.Current;
         await first.RefuseAsync("no");

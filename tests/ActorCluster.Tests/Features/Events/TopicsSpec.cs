@@ -16,13 +16,13 @@ public class TopicsSpec : PatientTestKit
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 
     private readonly FakeReplica replica;
-    private readonly Topics topics;
+    private readonly TopicService topics;
 
     public TopicsSpec()
     {
         replica = new FakeReplica(Sys);
         var signals = new Signals();
-        topics = new Topics(new(replica, signals, new EventSettings(TimeSpan.FromSeconds(30), MaxFetchEvents: 3, MaxFetchBytes: 1000), TimeProvider.System));
+        topics = new TopicService(replica, signals, new EventSettings(TimeSpan.FromSeconds(30), MaxFetchEvents: 3, MaxFetchBytes: 1000), TimeProvider.System);
         new BackgroundRunner(LogScope.Of(Sys), new InstantDisk(), () => false)
             .On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }
@@ -34,7 +34,7 @@ public class TopicsSpec : PatientTestKit
         await topics.FetchAsync("t", "g", "m", 10, TimeSpan.Zero);
         await topics.AcknowledgeAsync("t", "g", "m", new(1));
         var waiting = topics.FetchAsync("t", "g", "m", 10, Soon);
-        await topics.DeleteGroupAsync("t", "g");
+        await topics.ChangeAsync(new DeleteGroup("t", "g"));
         Assert.Equal(Failure.Types.Code.NotFound, (await waiting).Failure?.Code);
     }
 
@@ -43,7 +43,7 @@ public class TopicsSpec : PatientTestKit
     {
         await PublishAsync("a");
         await topics.FetchAsync("t", "g", "m", 10, TimeSpan.Zero);
-        await topics.DeleteGroupAsync("t", "g");
+        await topics.ChangeAsync(new DeleteGroup("t", "g"));
         var refusal = (await topics.AcknowledgeAsync("t", "g", "m", new(1))).Failure;
         Assert.Equal(Failure.Types.Code.Conflict, refusal.Code);
         Assert.EndsWith("there is no such group; it may have been deleted", refusal.Message);
@@ -124,36 +124,20 @@ public class TopicsSpec : PatientTestKit
     public async Task A_consumer_gets_each_event_and_others_get_what_it_has_not_acknowledged()
     {
         await PublishAsync("1", "2", "3", "4");
-        await using (var events = topics.ConsumeAsync("t", "g").GetAsyncEnumerator())
+        await using (var events = new ServiceGroupCalls(topics, "t", "g", "m1").Consume().GetAsyncEnumerator())
         {
             for (var expected = 1; expected <= 3; expected++)
             {
                 Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Soon));
-                Assert.Equal((expected, expected), (events.Current.Offset.Value, events.Current.DataAs<int>()));
+                Assert.Equal((expected, expected), (events.Current.Offset, events.Current.DataAs<int>()));
                 if (expected < 3)
                     await events.Current.AcknowledgeAsync();
             }
         }
 
-        await using var others = topics.ConsumeAsync("t", "g").GetAsyncEnumerator();
+        await using var others = new ServiceGroupCalls(topics, "t", "g", "m2").Consume().GetAsyncEnumerator();
         Assert.True(await others.MoveNextAsync().AsTask().WaitAsync(Soon));
-        Assert.Equal(3, others.Current.Offset.Value);
-    }
-
-    [Fact]
-    public async Task A_consumer_goes_on_after_the_cluster_had_no_leader_and_refuses_a_wrong_name()
-    {
-        await PublishAsync("a");
-        replica.FailNext(Failure.Types.Code.Unavailable, isApplied: false);
-        replica.FailNext(Failure.Types.Code.OutcomeUnknown, isApplied: true);
-        await using var events = topics.ConsumeAsync("t", "g").GetAsyncEnumerator();
-        Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Soon));
-        replica.FailNext(Failure.Types.Code.Unavailable, isApplied: false);
-        await events.Current.AcknowledgeAsync().WaitAsync(Soon);
-        Assert.Equal(1, replica.Ask<GroupResult>(new GroupQuery("t", "g")).Position.Value);
-
-        await using var wrong = topics.ConsumeAsync("t", "?").GetAsyncEnumerator();
-        await Assert.ThrowsAsync<CommandFailedException>(() => wrong.MoveNextAsync().AsTask());
+        Assert.Equal(3, others.Current.Offset);
     }
 
     private static string Show(ActorCluster.Events.Wire.Fetched fetched) =>

@@ -15,7 +15,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
     private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LocalCluster _cluster = null!;
 
-    private Topics Topics => _cluster.Nodes[0].Topics;
+    private TopicService Topics => _cluster.Nodes[0].Topics;
 
     public async Task InitializeAsync() => _cluster = await LocalCluster.OpenAsync(
         Directory.CreateTempSubdirectory("actorcluster-").FullName,
@@ -151,7 +151,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         _mayAnswer.SetResult();
         if (status == 429)
         {
-            await Topics.SeekAsync("t", "g", StartAt.First);
+            await Topics.ChangeAsync(new SeekGroup("t", "g", StartAt.First));
         }
 
         Assert.Equal(0, (await DoneAsync()).DeadLetters);
@@ -183,7 +183,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await PushOneAsync(hook);
         await PublishAsync("a", "a");
 
-        await Topics.SeekAsync("t", "g", StartAt.First);
+        await Topics.ChangeAsync(new SeekGroup("t", "g", StartAt.First));
         await Eventually.HoldsAsync(
             "the sender has joined again", async () => (await GroupAsync()).Members is [{ Held: 0 }] || hook.Calls.Count > 1);
         Assert.Single(hook.Calls);
@@ -215,7 +215,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await PushOneAsync(hook);
 
         Assert.Equal(1, (await DoneAsync()).DeadLetters);
-        var dead = await Topics.SubscribeFromAsync("t.g.dead", StartAt.First).FirstAsync();
+        var dead = await Topics.SubscribeAsync("t.g.dead", Offset.First).FirstAsync();
         Assert.Contains("422", dead.Headers["dead-letter-reason"]);
     }
 

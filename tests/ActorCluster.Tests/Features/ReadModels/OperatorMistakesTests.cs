@@ -22,7 +22,7 @@ public sealed class OperatorMistakesTests
         await first.KillAsync(first.Nodes[0]);
 
         var forgetful = await LocalCluster.OpenAsync(folder, names, "");
-        Assert.Null((await forgetful.Nodes[0].ReadModels.QueryAsync("select * from m", null, 1, default)).Table);
+        Assert.Contains("no read models", await forgetful.Nodes[0].Queries.RefusalOfAsync("select * from m"));
         await forgetful.KillAsync(forgetful.Nodes[0]);
 
         await using var last = await LocalCluster.OpenAsync(folder, names, Model);
@@ -65,16 +65,16 @@ public sealed class OperatorMistakesTests
             """);
         var node = cluster.Nodes[0];
         await node.Keys.PutAsync("k/1", $$"""{"id": "a", "n": {{long.MaxValue}}}""");
-        await Task.WhenAll(cluster.Nodes.Select(each => each.ReadModels.QueryAsync("select * from m", null, 1, default)));
+        await Task.WhenAll(cluster.Nodes.Select(each => each.Queries.SelectAsync("select * from m", 1)));
         await node.Keys.PutAsync("k/2", """{"id": "a", "n": 1}""");
         await node.Keys.PutAsync("k/3", """{"id": "a", "n": 1}""");
         await AllFailAfterSkippingAsync(0, 0, 0);
-        var question = new ModelQuestion(node.FoundedClusterId, ModelMove.None, "m", IsSharedDone: false);
+        var question = new ModelQuestion(node.Replica.View.ClusterId, ModelMove.None, "m", IsSharedDone: false);
         var skip = question with { Move = ModelMove.Skip, ChangeId = (await AskAsync(node.Replica, question)).Failed!.Id };
         await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => AskAsync(reached.Replica, skip)));
         await AllFailAfterSkippingAsync(1, 1, 0);
 
-        await node.ReadModels.Controls.SkipAsync("m");
+        await node.Queries.Controls.SkipAsync("m");
 
         await AllFailAfterSkippingAsync(1, 1, 1);
 
@@ -82,10 +82,10 @@ public sealed class OperatorMistakesTests
             (await replica.PeerCalls.AskAsync(replica.Name, ModelQuestion.Question, request)).Value!;
 
         Task AllFailAfterSkippingAsync(params long[] counts) => Eventually.HoldsAsync($"skipped: {string.Join(' ', counts)}", async () =>
-            (await node.ReadModels.Controls.GetAsync("m")).ReadModels.Where(model => model.State == "failed")
+            (await node.Queries.Controls.GetAsync("m")).ReadModels.Where(model => model.State == "failed")
                 .Select(model => model.Skipped).SequenceEqual(counts));
     }
 
     private static async Task<object?> CountAsync(LocalCluster cluster) =>
-        (await cluster.Nodes[0].ReadModels.QueryAsync("select count(*) from m", null, 1, default)).Table!.Rows[0][0];
+        (await cluster.Nodes[0].Queries.SelectAsync("select count(*) from m", 1)).Rows[0][0];
 }

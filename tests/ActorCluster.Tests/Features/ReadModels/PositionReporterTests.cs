@@ -72,7 +72,7 @@ public sealed class PositionReporterTests(PostgresServer server)
         await cluster.StartNodesAsync([absent.Name]);
 
         await Eventually.HoldsAsync("the event is removed", async () => (await leader.Topics.ListAsync())[0].Events == 0);
-        var copies = cluster.Nodes.SelectMany(node => node.ReadModels.Status());
+        var copies = cluster.Nodes.SelectMany(node => node.Queries.Status());
         Assert.All(copies, copy => Assert.Equal((1, 0), (copy.Position.Value, copy.Skipped)));
     }
 

@@ -18,7 +18,7 @@ public sealed class ProjectionClassSpec : FolderTestKit
     private static readonly ProjectionAttribute Declared = new("sales", "orders") { EventType = "sold" };
 
     private readonly FakeReplica _replica;
-    private readonly Topics _topics;
+    private readonly TopicService _topics;
     private readonly Shelf _shelf = new();
     private ProjectionProgress _progress = null!;
     private ReadModelParts _parts = null!;
@@ -28,7 +28,7 @@ public sealed class ProjectionClassSpec : FolderTestKit
         : base(SteppedNode.Dispatcher)
     {
         _replica = new FakeReplica(Sys);
-        _topics = new Topics(new(_replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System));
+        _topics = new TopicService(_replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
     }
 
     [Fact]
@@ -171,12 +171,8 @@ public sealed class ProjectionClassSpec : FolderTestKit
     private async Task PublishAsync(string type, params string[] data) =>
         Assert.Null((await _topics.PublishAsync("orders", data.Select(each => new NewEvent(type, "", Encoding.UTF8.GetBytes(each))))).Failure);
 
-    private async Task<string> AskAsync(string sql)
-    {
-        var queries = new ReadModelQueries(new(Path.Combine(Folder, "read-models.db"), Patience, _parts));
-        var (table, rejection) = await queries.QueryAsync(sql, null, 1, default);
-        return rejection?.Message ?? $"{table!.Rows[0][0]}";
-    }
+    private Task<string> AskAsync(string sql) =>
+        new QueryService(Path.Combine(Folder, "read-models.db"), Patience, _parts).ValueOrRefusalAsync(sql);
 
     private sealed record Order(string Item, int Total);
 

@@ -22,14 +22,14 @@ public sealed class ProjectionSpec : FolderTestKit
         new("orders", "orders", "orders", "id", [new("id", "$.id", "TEXT"), new("state", "@type", "TEXT")]);
 
     private readonly FakeReplica replica;
-    private readonly Topics topics;
+    private readonly TopicService topics;
     private readonly ProjectionProgress progress = new([Orders], Patience, TimeProvider.System);
 
     public ProjectionSpec()
         : base(SteppedNode.Dispatcher)
     {
         replica = new FakeReplica(Sys);
-        topics = new Topics(new(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System));
+        topics = new TopicService(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), TimeProvider.System);
     }
 
     private string Database => Path.Combine(Folder, "read-models.db");
@@ -66,13 +66,12 @@ public sealed class ProjectionSpec : FolderTestKit
     public async Task A_query_sees_every_event_that_was_acknowledged_before_it_began()
     {
         Start();
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress)));
+        var queries = new QueryService(Database, Patience, Parts(progress));
         for (var i = 1; i <= 50; i++)
         {
             await PublishAsync(i, i);
-            var (table, rejection) = await queries.QueryAsync("select count(*) from orders", null, 1, default);
-            Assert.Null(rejection);
-            Assert.Equal((long)i, table!.Rows[0][0]);
+            var table = await queries.SelectAsync("select count(*) from orders", 1);
+            Assert.Equal((long)i, table.Rows[0][0]);
             Assert.Equal(Consistency.Linearizable, table.Proof!.Level);
         }
     }
@@ -82,16 +81,16 @@ public sealed class ProjectionSpec : FolderTestKit
     {
         await PublishAsync(1, 3);
         var late = new ProjectionProgress([Orders], TimeSpan.FromMilliseconds(50), TimeProvider.System);
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(late)));
-        var missing = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select 1", null, 1, default));
+        var queries = new QueryService(Database, Patience, Parts(late));
+        var missing = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.SelectAsync("select 1", 1));
         Assert.StartsWith("read model orders has no table yet", missing.Message);
         using var database = new SqliteDatabase(Database, [Orders]);
         var table = ReadModelTable.Create(database, Orders, 0, 0);
         table.Apply(new ChangeBatch([], new Checkpoint(2), HasMore: true));
         late.Models[0].Live.Record = table.Record;
-        var behind = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select id from orders", null, 1, default));
+        var behind = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.SelectAsync("select id from orders", 1));
         Assert.StartsWith("read model orders is at offset 2 of topic orders at this node, and the answer needs 3", behind.Message);
-        Assert.Equal(1L, (await queries.QueryAsync("select 1", null, 1, default)).Table!.Rows[0][0]);
+        Assert.Equal(1L, (await queries.SelectAsync("select 1", 1)).Rows[0][0]);
     }
 
     [Fact]
@@ -100,9 +99,9 @@ public sealed class ProjectionSpec : FolderTestKit
         Start();
         byte[][] events = [Encoding.UTF8.GetBytes(@"{""id"":""Great \ud83d"",""\ude00"":1}"), [(byte)'"', 0xFC, (byte)'"'], "{\"id\":\"o\"}"u8.ToArray()];
         Assert.Null((await topics.PublishAsync("orders", events.Select(data => new NewEvent("cut", "", data)))).Failure);
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress)));
-        var (table, _) = await queries.QueryAsync("select id from orders union all select last_reason from _skipped order by 1", null, 9, default);
-        Assert.Equal([@"Great \ud83d", "its data is not UTF-8", "o"], table!.Rows.Select(row => (string)row[0]!));
+        var queries = new QueryService(Database, Patience, Parts(progress));
+        var table = await queries.SelectAsync("select id from orders union all select last_reason from _skipped order by 1", 9);
+        Assert.Equal([@"Great \ud83d", "its data is not UTF-8", "o"], table.Rows.Select(row => (string)row[0]!));
     }
 
     [Fact]
@@ -140,8 +139,8 @@ public sealed class ProjectionSpec : FolderTestKit
         state.Live.Problem = new ProjectionProblem("damaged", null, null, null);
         state.Control = new ModelControl(state.Declaration, 1, false, "", "", 0);
 
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(starting)));
-        var late = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select id from orders", null, 1, default));
+        var queries = new QueryService(Database, Patience, Parts(starting));
+        var late = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.SelectAsync("select id from orders", 1));
         Assert.Contains("has no table yet", late.Message);
     }
 
@@ -161,11 +160,10 @@ public sealed class ProjectionSpec : FolderTestKit
     {
         var heard = new ProjectionProgress(models, Patience, TimeProvider.System);
         var actor = Watch(Sys.ActorOf(ReadModelsActor.Props(Parts(heard), Database)));
-        var (table, rejection) =
-            await new ReadModelQueries(new(Database, Patience, Parts(heard))).QueryAsync(sql, null, 1, default);
+        var answer = await new QueryService(Database, Patience, Parts(heard)).ValueOrRefusalAsync(sql);
         Sys.Stop(actor);
         ExpectTerminated(actor, Patience);
-        return rejection?.Message ?? $"{table!.Rows[0][0]}";
+        return answer;
     }
 
     private ReadModelParts Parts(ProjectionProgress heard) => SteppedNode.PartsOf(replica, Database, heard);

@@ -25,12 +25,12 @@ public sealed class ReadModelTests : IDisposable
         ]);
 
     private readonly string folder = Directory.CreateTempSubdirectory("read-models-").FullName;
-    private readonly ReadModelQueries queries;
+    private readonly QueryService queries;
     private readonly List<SqliteDatabase> databases = [];
 
     public ReadModelTests()
     {
-        queries = new ReadModelQueries(File("read-models.db"), TimeSpan.FromSeconds(30));
+        queries = new QueryService(File("read-models.db"), TimeSpan.FromSeconds(30));
     }
 
     public void Dispose()
@@ -122,17 +122,16 @@ public sealed class ReadModelTests : IDisposable
     public async Task Anything_but_one_SELECT_is_refused(string sql, string message)
     {
         var table = Open(Orders);
-        var (_, rejection) = await queries.QueryAsync(sql, null, 10, default);
-        Assert.Equal(new Rejection(RejectionReason.Invalid, message), rejection);
+        Assert.Equal(message, await queries.RefusalOfAsync(sql));
     }
 
     [Fact]
     public async Task Mistakes_in_SQL_are_told()
     {
         var table = Open(Orders);
-        Assert.Contains("no such table: missing", (await queries.QueryAsync("select * from missing", null, 10, default)).Rejection!.Message);
-        Assert.Contains("syntax error", (await queries.QueryAsync("selec 1", null, 10, default)).Rejection!.Message);
-        Assert.StartsWith("Must add values", (await queries.QueryAsync("select $id", null, 10, default)).Rejection!.Message);
+        Assert.Contains("no such table: missing", await queries.RefusalOfAsync("select * from missing"));
+        Assert.Contains("syntax error", await queries.RefusalOfAsync("selec 1"));
+        Assert.StartsWith("Must add values", await queries.RefusalOfAsync("select $id"));
     }
 
     [Fact]
@@ -141,12 +140,12 @@ public sealed class ReadModelTests : IDisposable
         var table = Open(Orders);
         Apply(table, [.. Enumerable.Range(1, 9).Select(i => Event(i, "t", $$"""{"id":"o-{{i}}"}"""))]);
         Assert.Equal(["o-3"], await RowsAsync("select id from orders where id = $id;", ("$id", "o-3")));
-        var (cut, _) = await queries.QueryAsync("select id from orders", null, 5, default);
+        var cut = await queries.SelectAsync("select id from orders", 5);
         Assert.True(cut is { IsTruncated: true, Rows.Count: 5 });
         const string endless = "with recursive n(i) as (select 1 union all select i + 1 from n) select max(i) from n";
-        var hasty = new ReadModelQueries(File("read-models.db"), TimeSpan.FromMilliseconds(500));
-        var stopped = (await hasty.QueryAsync(endless, null, 1, default)).Rejection;
-        Assert.Equal("the query was stopped: it took longer than 0.5 s", stopped!.Message);
+        var hasty = new QueryService(File("read-models.db"), TimeSpan.FromMilliseconds(500));
+        var stopped = await hasty.RefusalOfAsync(endless);
+        Assert.Equal("the query was stopped: it took longer than 0.5 s", stopped);
     }
 
     [Theory]
@@ -156,17 +155,17 @@ public sealed class ReadModelTests : IDisposable
     public async Task An_answer_that_no_memory_holds_is_refused(string sql, string message)
     {
         Open(Orders);
-        Assert.Contains(message, (await queries.QueryAsync(sql, null, 10, default)).Rejection!.Message);
+        Assert.Contains(message, await queries.RefusalOfAsync(sql));
     }
 
     [Fact]
     public async Task An_answer_has_a_limit_of_bytes()
     {
         Open(Orders);
-        var small = new ReadModelQueries(new(File("read-models.db"), TimeSpan.FromSeconds(30)) { MaxBytes = 2 << 20 });
-        Assert.NotNull((await small.QueryAsync("select zeroblob(1500000)", null, 10, default)).Table);
-        var refused = (await small.QueryAsync("select zeroblob(1500000) union all select zeroblob(1500000)", null, 10, default)).Rejection;
-        Assert.Equal("the answer has more than 2 MiB: narrow the query, or page with limit and offset", refused!.Message);
+        var small = new QueryService(File("read-models.db"), TimeSpan.FromSeconds(30)) { MaxBytes = 2 << 20 };
+        Assert.Single((await small.SelectAsync("select zeroblob(1500000)")).Rows);
+        var refused = await small.RefusalOfAsync("select zeroblob(1500000) union all select zeroblob(1500000)");
+        Assert.Equal("the answer has more than 2 MiB: narrow the query, or page with limit and offset", refused);
     }
 
     [Fact]
@@ -183,12 +182,12 @@ public sealed class ReadModelTests : IDisposable
 
         Open(Orders with { Name = "sales", Table = "sales" });
         Assert.Equal(["0"], await RowsAsync("select count(*) from cities"));
-        Assert.Contains("no such table", (await queries.QueryAsync("select * from orders", null, 10, default)).Rejection!.Message);
+        Assert.Contains("no such table", await queries.RefusalOfAsync("select * from orders"));
     }
 
     [Fact]
     public async Task A_node_without_read_models_says_so() =>
-        Assert.StartsWith("this node has no read models", (await queries.QueryAsync("select 1", null, 1, default)).Rejection!.Message);
+        Assert.StartsWith("this node has no read models", await queries.RefusalOfAsync("select 1"));
 
     private static string Priced(string amount, string price) => $$$"""{"id":"o-1","payment":{"amount":{{{amount}}}},"price":{{{price}}}}""";
 
@@ -209,8 +208,7 @@ public sealed class ReadModelTests : IDisposable
 
     private async Task<IEnumerable<string>> RowsAsync(string sql, params (string Name, object? Value)[] parameters)
     {
-        var (table, rejection) = await queries.QueryAsync(sql, parameters.ToDictionary(each => each.Name, each => each.Value), 100, default);
-        Assert.Null(rejection);
-        return table!.Rows.Select(row => string.Join(' ', row.Select(value => value ?? "null")));
+        var table = await queries.SelectAsync(sql, 100, parameters.ToDictionary(each => each.Name, each => each.Value));
+        return table.Rows.Select(row => string.Join(' ', row.Select(value => value ?? "null")));
     }
 }

@@ -73,7 +73,7 @@ public sealed class TableAdoptionSpec
         await PublishAsync(cluster, 0, 1);
         await Task.WhenAll(cluster.Nodes.Select(QueryAsync));
         await cluster.KillAsync(current);
-        await paused.ReadModels.Controls.PauseAsync("m");
+        await paused.Queries.Controls.PauseAsync("m");
         await cluster.StartNodesAsync([current.Name]);
         await PublishAsync(cluster, 1, Events - 1);
         (await paused.Topics.PublishAsync("t", [new NewEvent("", "", "no JSON"u8.ToArray())])).EnsureSuccess();
@@ -114,7 +114,7 @@ public sealed class TableAdoptionSpec
 
     private static async Task<QueryTable> QueryAsync(ClusterNode node)
     {
-        await Eventually.HoldsAsync($"{node.Name} has tables", () => node.ReadModels.Status()[0].Position > Offset.Zero);
-        return (await node.ReadModels.QueryAsync(Count, null, 1, default)).Table!;
+        await Eventually.HoldsAsync($"{node.Name} has tables", () => node.Queries.Status()[0].Position > Offset.Zero);
+        return await node.Queries.SelectAsync(Count, 1);
     }
 }

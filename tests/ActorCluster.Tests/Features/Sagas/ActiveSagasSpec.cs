@@ -48,7 +48,7 @@ public sealed class ActiveSagasSpec
         await Eventually.HoldsAsync("the leader warns", async () =>
             $"{await warnings.ReceiveAsync(LocalCluster.Patience)}".Contains("Sagas of d wait their turn", StringComparison.Ordinal));
 
-        (await sagas.CancelAsync("waits")).EnsureSuccess();
+        (await sagas.Interventions.CancelAsync("waits")).EnsureSuccess();
 
         Assert.Equal(SagaStatus.Compensated, (await sagas.WhenEndedAsync("waits").WaitAsync(LocalCluster.Patience))!.Status);
         Assert.Equal(1, calls);

@@ -29,7 +29,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
     public async Task A_saga_whose_state_cannot_be_read_waits_for_the_old_type()
     {
         _changed.Sagas.Registry.Register(Paying(new Order<int>([])));
-        (await _old.Sagas.SignalAsync("s", "go")).EnsureSuccess();
+        (await _old.Sagas.Interventions.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("$.charges[0]");
         await LeadAsync(_old);
         Assert.Equal(SagaStatus.Completed, await EndAsync());
@@ -39,7 +39,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
     public async Task A_saga_pauses_for_a_renamed_property_and_goes_on_with_the_old_type()
     {
         _changed.Sagas.Registry.Register(Paying(new Order<RenamedCharge>([])));
-        (await _changed.Sagas.SignalAsync("s", "go")).EnsureSuccess();
+        (await _changed.Sagas.Interventions.SignalAsync("s", "go")).EnsureSuccess();
         await WarnsAsync("no longer has 'charges.id'");
         Assert.Equal(SagaStatus.Running, (await _changed.Sagas.FindAsync("s", Consistency.Linearizable))!.Status);
         await LeadAsync(_old);

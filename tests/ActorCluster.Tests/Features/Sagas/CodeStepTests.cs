@@ -172,7 +172,7 @@ public sealed class CodeStepTests(SagaHost host)
         var ended = RunAsync(
             Once((_, _) => Task.FromResult("")).Retrying(new() { Timeout = never }).WithStepTimeout(never).WaitForSignal("go", never));
         await host.WaitsAsync(_name, "signal");
-        await host.Node.Sagas.SignalAsync(_name, "go");
+        await host.Node.Sagas.Interventions.SignalAsync(_name, "go");
         Assert.Equal(SagaStatus.Completed, (await ended).Status);
     }
 

@@ -16,7 +16,7 @@ public sealed class LargeSagaTests(SagaHost host)
         var id = await host.Client.Sagas.StartAsync(host.Define("{'name':'wait','signal':'go'}", "'topic':'large-inputs',"));
         await host.WaitsAsync(id, "signal");
         var input = $"{{\"a\":\"{new string('\u007f', 300_000)}\"}}";
-        (await host.Node.Sagas.MendAsync(id, new() { Input = input })).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.MendAsync(id, new() { Input = input })).EnsureSuccess();
         await host.Client.Sagas.SignalAsync(id, "go");
 
         Assert.Equal(SagaStatus.Completed, (await host.EndAsync(id)).Status);
@@ -76,12 +76,13 @@ public sealed class LargeSagaTests(SagaHost host)
         var child = Around("{'name':'wait','signal':'go'}");
         var id = await host.StartAsync(between == "" ? child : Around(child));
         await host.WaitsAsync($"{id}{between}:k", "signal");
-        (await host.Node.Sagas.SkipAsync(id + between, "k")).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.SkipAsync(id + between, "k")).EnsureSuccess();
         await host.EndAsync(id);
 
         await SagaHost.RefusedAsync("has not ended", host.Client.Sagas.DeleteAsync(id));
         var deletable = new Core.Sagas.SagasQuery(null, 10) { IdPrefix = id, DeletableBeforeUnixMs = long.MaxValue };
-        Assert.Empty(await host.Node.Sagas.SearchAsync(deletable, Consistency.Linearizable));
+        var found = await host.Node.ReadAsync(deletable, Consistency.Linearizable, default);
+        Assert.Empty(Assert.IsType<Core.Sagas.SagasQueryResult>(found.Result).Sagas);
     }
 
     private Task<Saga[]> RunAsync(string name, int count, string text) => Task.WhenAll(Enumerable.Range(0, count).Select(async _ =>

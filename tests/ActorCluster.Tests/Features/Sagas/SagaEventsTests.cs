@@ -79,8 +79,8 @@ public sealed class SagaEventsTests(SagaHost host)
     public async Task A_saga_that_stays_stuck_does_not_say_so_again()
     {
         await host.Node.RunAsync(Definition.AsPivot().Parallel(both => both.Step("b", Fail).Step("c", Fail)));
-        (await host.Node.Sagas.SkipAsync(_name, "b")).EnsureSuccess();
-        (await host.Node.Sagas.SkipAsync(_name, "c")).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.SkipAsync(_name, "b")).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.SkipAsync(_name, "c")).EnsureSuccess();
         await AssertEventsAsync(_name, "saga.started", "saga.stuck", "saga.completed");
     }
 
@@ -89,7 +89,8 @@ public sealed class SagaEventsTests(SagaHost host)
     {
         Assert.Equal(SagaStatus.Stuck, (await host.Node.RunAsync(Definition.AsPivot().Step("b", Fail))).Status);
         var empty = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
-        (await new SagaInterventions(host.Node, empty, TimeProvider.System).SkipAsync(_name, "b", "", null, default)).EnsureSuccess();
+        var interventions = new SagaInterventions(host.Node.Replica, empty, TimeProvider.System);
+        (await interventions.SkipAsync(_name, "b", "", null, default)).EnsureSuccess();
         await AssertEventsAsync(_name, "saga.started", "saga.stuck", "saga.completed");
     }
 

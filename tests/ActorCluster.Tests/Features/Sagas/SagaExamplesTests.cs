@@ -35,7 +35,8 @@ public class SagaExamplesTests(SagaHost host)
         var second = await host.EndAsync(await StartAsync("trip", "trip-2", new { room = 14, seat = "7A" }));
         Assert.Equal("seat: a condition on the keys does not hold", second.Error);
         Assert.Equal(
-            ("trip-1", null), ((await host.Node.Keys.GetAsync("seats/7A"))?.Text, (await host.Node.Keys.GetAsync("rooms/14"))?.Text));
+            ("trip-1", null),
+            ((await host.Node.Keys.GetAsync("seats/7A"))?.Value.ToString(), (await host.Node.Keys.GetAsync("rooms/14"))?.Value.ToString()));
         await host.WaitsAsync("trip-1:invoice", "event");
         await host.RunAsync("{'name':'pay','action':{'publish':{'topic':'invoices','type':'paid','key':'trip-1'}}}");
         Assert.Equal(SagaStatus.Completed, (await host.EndAsync("trip-1")).Status);

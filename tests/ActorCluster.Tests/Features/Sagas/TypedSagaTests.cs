@@ -1,4 +1,3 @@
-using ActorCluster.Kv;
 using ActorCluster.Sagas;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
@@ -26,7 +25,7 @@ public class TypedSagaTests(SagaHost host)
         await host.Client.Sagas.SignalAsync(id, "price", price);
         var saga = await host.Node.Sagas.WhenEndedAsync(id).WaitAsync(Patience);
         Assert.Equal(new Trip("Zoë", 12, "7A", price), Definition.StateOf(saga!));
-        Assert.Equal(canceled, (await host.Node.Keys.GetAsync($"canceled/{id}"))?.Text);
+        Assert.Equal(canceled, (await host.Node.Keys.GetAsync($"canceled/{id}"))?.Value.ToString());
     }
 
     [Fact]
@@ -63,7 +62,7 @@ public class TypedSagaTests(SagaHost host)
         await RefusedAsync("has no version 3", host.Client.Sagas.StartWithAsync("versions", null, new() { Version = 3 }));
         foreach (var (id, version) in new[] { ("old", 1), ("new", 2), ("pinned", 1) })
         {
-            await sagas.SignalAsync(id, "go");
+            await sagas.Interventions.SignalAsync(id, "go");
             var saga = await host.EndAsync(id);
             Assert.Equal((version, $"{version}"), (saga.Version, saga.Outputs["say"].ToString()));
         }
@@ -81,7 +80,7 @@ public class TypedSagaTests(SagaHost host)
 
     internal sealed record Trip(string Guest, int Room, string? Seat, decimal Price);
 
-    private sealed class Hotels(IKeyValueStore keys)
+    private sealed class Hotels(ActorCluster.Client.IKeysClient keys)
     {
         public Task<Trip> BookAsync(Trip trip, SagaStepContext step, CancellationToken token) => Task.FromResult(trip with { Room = 12 });
 

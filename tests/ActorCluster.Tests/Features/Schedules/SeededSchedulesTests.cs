@@ -93,8 +93,8 @@ public sealed class SeededSchedulesTests
             if (cluster.AnyUp() is { Running: { } node } seeded)
             {
                 // Its clock is ahead, so that it often decides before the leader does.
-                var (replica, time) = (new Misreading(node, wrongByMs), new Ahead(new SchedulerTime(node.System.Scheduler)));
-                var actions = new ScheduleActions(node, node.Replica.SagaService, node.Replica.WorkflowService, time);
+                var (replica, time) = (new Misreading(node.Replica, wrongByMs), new Ahead(new SchedulerTime(node.System.Scheduler)));
+                var actions = new ScheduleActions(node.Replica, node.Replica.SagaService, node.Replica.WorkflowService, time);
                 var runner = new ScheduleRunner(replica, actions, () => AuthState.Empty, time, NoLogger.Instance);
                 cluster.Loop.Post(seeded.Process, new ActionRunnable(async () => await SucceedsAsync(() => runner.StepAsync(default))));
             }

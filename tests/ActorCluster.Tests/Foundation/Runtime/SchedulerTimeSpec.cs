@@ -19,14 +19,14 @@ public class SchedulerTimeSpec : PatientTestKit
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 
     private readonly SchedulerTime time;
-    private readonly Topics topics;
+    private readonly TopicService topics;
 
     public SchedulerTimeSpec()
         : base(HandScheduler.Hocon)
     {
         time = new SchedulerTime(Sys.Scheduler);
         var signals = new Signals();
-        topics = new Topics(new(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time));
+        topics = new TopicService(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time);
         new BackgroundRunner(LogScope.Of(Sys), new InstantDisk(), () => false)
             .On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }

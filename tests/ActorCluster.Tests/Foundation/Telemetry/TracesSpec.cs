@@ -92,10 +92,8 @@ public sealed class TracesSpec : IAsyncLifetime, IDisposable
             await cluster.Keys.PutAsync("k", "v");
             await cluster.Topics.PublishAsync("t", NewEvent.Of("", "", 1));
             await _node.Topics.PublishAsync("t", [new Core.Events.NewEvent("", "", "2"u8.ToArray())]);
-            await _node.Keys.PutAsync("k", "w");
             await _node.Sagas.StartAsync("l", "local", "{}");
             Assert.Equal(work!.SpanId, Span("etcdserverpb.KV/Put").ParentSpanId);
-            Assert.Equal(work.SpanId, Span("put").ParentSpanId);
         }
 
         await cluster.Topics.PublishAsync("t", NewEvent.Of("", "", 3));
@@ -111,9 +109,6 @@ public sealed class TracesSpec : IAsyncLifetime, IDisposable
         using var patience = new CancellationTokenSource(LocalCluster.Patience);
         Assert.Equal(expected, await FirstAsync(cluster.Topics.SubscribeAsync("t", 1, patience.Token), 3, each => each.TraceContext.SpanId));
         Assert.Equal(expected, await FirstAsync(cluster.Topics.ConsumeAsync("t", "g", patience.Token), 3, each => each.TraceContext.SpanId));
-        Assert.Equal(expected, await FirstAsync(_node.Topics.SubscribeAsync("t", new(1), patience.Token), 3, each => each.TraceContext.SpanId));
-        var fetched = await _node.Topics.FetchAsync("t", "h", "m", 3, LocalCluster.Patience);
-        Assert.Equal(expected, fetched.Results[0].Fetched.Events.Select(each => each.TraceContext.SpanId));
     }
 
     [Fact]

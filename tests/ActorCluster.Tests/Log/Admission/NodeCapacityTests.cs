@@ -43,7 +43,7 @@ public sealed class NodeCapacityTests
         (await first.Topics.PublishAsync("a", One)).EnsureSuccess();
         await first.Keys.PutAsync("key", "1"u8.ToArray());
 
-        await second.Topics.DeleteAsync("b");
+        await second.Topics.ChangeAsync(new DeleteTopic("b"));
         (await first.Topics.PublishAsync("c", One)).EnsureSuccess();
         Assert.Equal(["a", "c"], (await second.Topics.ListAsync()).Select(topic => topic.Topic));
     }
@@ -56,7 +56,7 @@ public sealed class NodeCapacityTests
         var key = new string('k', 1000);
         await node.Keys.PutAsync(key, "");
         await node.Keys.DeleteAsync(key);
-        await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
+        await Assert.ThrowsAsync<ActorCluster.Client.ActorClusterException>(() => node.Keys.PutAsync("b", "1"));
 
         (await node.Sagas.ExecuteAsync([new() { Compact = new() { Revision = 3 } }])).EnsureSuccess();
 
@@ -71,13 +71,13 @@ public sealed class NodeCapacityTests
         await node.Keys.PutAsync("a", new byte[600_000]);
         var revision = await node.Keys.PutAsync("a", new byte[600_000]);
         TaskCompletionSource begun = new(), resumed = new();
-        var backup = ActorCluster.Backups.BackupWriter.WriteAsync(node, _ =>
+        var backup = ActorCluster.Backups.BackupWriter.WriteAsync(node.Replica, _ =>
         {
             begun.TrySetResult();
             return resumed.Task;
         });
         await begun.Task;
-        await Assert.ThrowsAsync<CommandFailedException>(() => node.Keys.PutAsync("b", "1"));
+        await Assert.ThrowsAsync<ActorCluster.Client.ActorClusterException>(() => node.Keys.PutAsync("b", "1"));
         (await node.Sagas.ExecuteAsync([new() { Compact = new() { Revision = revision } }])).EnsureSuccess();
 
         await node.Keys.PutAsync("b", "1");
@@ -141,7 +141,7 @@ public sealed class NodeCapacityTests
 
         AssertFull("of its heap", await node.Topics.PublishAsync("a", One));
         AssertFull("of its heap", await node.Sagas.StartAsync("s", Encoding.UTF8.GetBytes(Waiting), "{}"));
-        await node.Topics.DeleteAsync("a");
+        await node.Topics.ChangeAsync(new DeleteTopic("a"));
         Assert.Empty(await node.Topics.ListAsync());
     }
 
@@ -216,7 +216,7 @@ public sealed class NodeCapacityTests
         AssertFull("events.max-groups is 2", await topics.FetchAsync("a", "h", "m", 1, TimeSpan.Zero));
         await ReceiveAsync("g");
 
-        await topics.DeleteAsync("b");
+        await topics.ChangeAsync(new DeleteTopic("b"));
         await ReceiveAsync("h");
 
         Task ReceiveAsync(string group) => topics.Calls.ReceiveAsync(new ReceiveEvents("a", group, "m", 1), TimeSpan.Zero, default);
@@ -232,7 +232,7 @@ public sealed class NodeCapacityTests
         AssertFull("sagas.max-unfinished is 1", await StartAsync("second", Waiting));
         (await StartAsync("first", Parent)).EnsureSuccess();
 
-        (await sagas.SignalAsync("first", "go")).EnsureSuccess();
+        (await sagas.Interventions.SignalAsync("first", "go")).EnsureSuccess();
         Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("first").WaitAsync(LocalCluster.Patience))!.Status);
         (await StartAsync("second", Waiting)).EnsureSuccess();
 
@@ -270,7 +270,7 @@ public sealed class NodeCapacityTests
 
         if (getsRoom)
         {
-            (await sagas.CancelAsync("other")).EnsureSuccess();
+            (await sagas.Interventions.CancelAsync("other")).EnsureSuccess();
         }
 
         await WhenAsync($"it is {end}", saga => saga.Status == end);

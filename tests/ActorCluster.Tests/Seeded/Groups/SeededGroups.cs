@@ -112,8 +112,8 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
 
     private void StartMembers(SeededNode node)
     {
-        var topics = node.Running!.Topics;
-        var replica = node.Running.Replica;
+        var replica = node.Running!.Replica;
+        var topics = replica.TopicService;
         if (bug == SeededGroupBug.NoMemberStandsIn)
         {
             replica.Intercept((command, _) => command.Has(LogKind.Receive) ? ReceiveOwnEventsAsync(replica, command) : null);
@@ -133,16 +133,16 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
         return await replica.Log.ExecuteAsync(CommandBytes.Of(replica.System.Scheduler.Now, receive), default);
     }
 
-    private async Task ConsumeAsync(Topics topics, string group, string member)
+    private async Task ConsumeAsync(TopicService topics, string group, string member)
     {
-        await foreach (var each in topics.ReceiveAsync(Topic, group, _loop.Random.Next(1, 6), member))
+        await foreach (var each in new ServiceGroupCalls(topics, Topic, group, member).Share(_loop.Random.Next(1, 6)))
         {
-            _checks.Saw(each.Offset.Value, each.MessageId);
+            _checks.Saw(each.Offset, each.MessageId ?? "");
             await PauseAsync(30);
             var fails = each.Type == Poison || _loop.Random.Next(10) == 0;
             if (!fails && bug != SeededGroupBug.MemberSkipsTheWork)
             {
-                _checks.Worked(group, each.Offset.Value);
+                _checks.Worked(group, each.Offset);
             }
 
             try
@@ -159,7 +159,7 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
     private Task<TopicChanged> ChangeAsync(TopicChange change) => CallAsync(topics => topics.Calls.ChangeAsync(change, default));
 
     /// <summary>Repeats a call at any node until one answers.</summary>
-    private async Task<T> CallAsync<T>(Func<Topics, Task<T>> call)
+    private async Task<T> CallAsync<T>(Func<TopicService, Task<T>> call)
         where T : class
     {
         for (; ; await PauseAsync(100))

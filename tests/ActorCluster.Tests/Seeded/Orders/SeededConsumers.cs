@@ -26,7 +26,7 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
         _loop.Post(process, new ActionRunnable(async () => await SubscribeAsync(node.Name.Name, node.Running!.Topics)));
     }
 
-    private async Task SubscribeAsync(string node, Topics topics)
+    private async Task SubscribeAsync(string node, TopicService topics)
     {
         await foreach (var each in topics.SubscribeAsync(SeededTopic.Name, _seen.GetValueOrDefault(node).Next))
         {

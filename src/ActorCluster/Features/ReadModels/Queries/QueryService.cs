@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
-using ActorCluster.Client.Values.Serialization;
 using ActorCluster.ReadModels.Queries;
 
 namespace ActorCluster.ReadModels;
@@ -20,11 +19,6 @@ public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IRe
 
     /// <inheritdoc cref="Client.QueryTable.Skipped"/>
     public IReadOnlyDictionary<string, long> Skipped { get; init; } = ReadOnlyDictionary<string, long>.Empty;
-
-    internal Attached<ValueSerializer> Values { get; init; }
-
-    /// <inheritdoc cref="Client.QueryTable.As{T}"/>
-    public IReadOnlyList<T> As<T>() => SqlValues.Of(Values.Value ?? ValueSerializer.Default).Rows<T>(Columns, Rows);
 }
 
 /// <summary>
@@ -71,8 +65,7 @@ internal sealed class QueryService(string databaseFile, TimeSpan timeout)
             sql.TrimStart('\uFEFF'), values ?? new Dictionary<string, object?>(), maxRows, MaxBytes, timeout, stop);
         if (_parts is not null)
         {
-            var table = await new FreshQuery(_parts, request with { Values = _parts.Values }, level, rights).RunAsync();
-            return table with { Values = new(_parts.Values) };
+            return await new FreshQuery(_parts, request with { Values = _parts.Values }, level, rights).RunAsync();
         }
 
         await using var session = new SqliteQuery(databaseFile, request);

@@ -73,13 +73,13 @@ internal sealed class SagasApi(IReplica replica, SagaService sagas, TimeProvider
     private Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input)
     {
         // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
-        var (registry, options) = (sagas.Registry, SagaRequests.StartOptions(body, Now));
+        var options = SagaRequests.StartOptions(body, Now);
         return JsonBodies.Optional(body, "definition") switch
         {
             { ValueKind: JsonValueKind.String } name =>
                 sagas.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
             { ValueKind: JsonValueKind.Object } json => sagas.StartAsync(
-                id, registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())), input, options, context.RequestAborted),
+                id, Encoding.UTF8.GetBytes(json.GetRawText()), input, options, context.RequestAborted),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
     }

@@ -89,10 +89,9 @@ public sealed class SqliteComparisonsTests : IDisposable
 
     private async Task<ActorCluster.ReadModels.QueryTable> QueryAsync(string sql, object? value)
     {
-        var (table, rejection) = await new ReadModelQueries(_file, TimeSpan.FromSeconds(30))
-            .QueryAsync(sql, new Dictionary<string, object?> { ["p"] = value }, 9, default);
-        Assert.Null(rejection);
-        return table!;
+        var table = await new QueryService(_file, TimeSpan.FromSeconds(30))
+            .SelectAsync(sql, 9, new Dictionary<string, object?> { ["p"] = value });
+        return table;
     }
 
     private readonly record struct Id<T>(T Value);

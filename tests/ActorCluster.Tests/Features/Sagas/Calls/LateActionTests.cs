@@ -32,7 +32,7 @@ public sealed class LateActionTests(SagaHost host)
     {
         await host.Node.BeginAsync(Paying.WithVersion(version));
         await _begun.Task.WaitAsync(SagaHost.Patience);
-        (await host.Node.Sagas.CancelAsync(_name)).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.CancelAsync(_name)).EnsureSuccess();
         await AssertRefundIsLastAsync(host.Node, _name, "1");
     }
 

@@ -154,7 +154,9 @@ public sealed class SagaSimulation
             new SagaStartOptions { StartAt = _random.Next(5) == 0 ? SeededScheduler.NowIn(_loop) + Ms(_random.Next(3000)) : null };
         Machine.Wire.Operation[] command = [new() { StartSaga = new() { Id = id, Definition = definition, Input = CopyFromUtf8(input) } }];
         var isAtomic = options.StartAt is null && _random.Next(3) == 0;
-        while ((await (isAtomic ? _client.ExecuteAsync(command) : _client.StartWithAsync(id, definition, input, options))).Failure is { })
+        Task<Machine.Wire.Answer> SendAsync() =>
+            isAtomic ? _client.ExecuteAsync(command) : _client.StartNamedAsync(id, definition, input, options, default);
+        while ((await SendAsync()).Failure is { })
         {
             await _loop.Delay(Ms(50));
         }

@@ -96,8 +96,9 @@ public sealed class InitialStateTests(SagaHost host)
         await Node.BeginAsync(definition.Build(), Input);
         var before = definition.StateOf(await Node.UntilAsync(_name, saga => saga.History.Count > 0));
 
-        (await Node.Sagas.MendAsync(_name, new() { Input = """{"total":7,"lines":[{"sku":"tea"},{"sku":"jam"}]}""" })).EnsureSuccess();
-        (await Node.Sagas.SignalAsync(_name, "go")).EnsureSuccess();
+        const string input = """{"total":7,"lines":[{"sku":"tea"},{"sku":"jam"}]}""";
+        (await Node.Sagas.Interventions.MendAsync(_name, new() { Input = input })).EnsureSuccess();
+        (await Node.Sagas.Interventions.SignalAsync(_name, "go")).EnsureSuccess();
 
         var after = definition.StateOf(await Node.EndAsync(_name));
         Assert.Equal((before.Id, before.Lines[0], 7), (after.Id, after.Lines[0], after.Due));

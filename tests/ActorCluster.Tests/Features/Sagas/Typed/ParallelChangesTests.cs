@@ -49,7 +49,7 @@ public sealed class ParallelChangesTests(SagaHost host)
         var definition = Begun.Parallel(both => both.Step("a", Hold(10), Release)
             .WaitForSignal("tip").Receiving<int>((cart, tip) => cart with { Total = tip + (adds ? cart.Total : 0) }));
         await host.Node.BeginAsync(definition.Build(), Input);
-        (await host.Node.Sagas.SignalAsync(_name, "tip", "5")).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.SignalAsync(_name, "tip", "5")).EnsureSuccess();
         Assert.Equal(status, (await host.Node.EndAsync(_name)).Status);
     }
 
@@ -61,7 +61,7 @@ public sealed class ParallelChangesTests(SagaHost host)
         Assert.Equal(SagaStatus.Stuck, stuck.Status);
         Assert.Contains("\"total\":10", SagaJson.WhyStuck(stuck));
 
-        (await host.Node.Sagas.SkipAsync(_name, "a", """{"total": 30}""")).EnsureSuccess();
+        (await host.Node.Sagas.Interventions.SkipAsync(_name, "a", """{"total": 30}""")).EnsureSuccess();
         Assert.Equal(30, definition.StateOf(await host.Node.EndAsync(_name)).Total);
 
         async Task<Cart> AfterB(Cart cart, SagaStepContext step, CancellationToken token)
@@ -78,7 +78,7 @@ public sealed class ParallelChangesTests(SagaHost host)
             .WaitForSignal("a").Receiving<int>((cart, total) => cart with { Total = total }).Step("b", Hold(20)));
         await host.Node.BeginAsync(definition.Build(), Input);
         await host.Node.UntilAsync(_name, saga => FlowRules.HasSucceeded(saga, 1));
-        Assert.Contains("both changed 'total'", (await host.Node.Sagas.SkipAsync(_name, "a", "5")).Failure?.Message);
+        Assert.Contains("both changed 'total'", (await host.Node.Sagas.Interventions.SkipAsync(_name, "a", "5")).Failure?.Message);
     }
 
     private static SagaAction<Cart> Change(Func<Cart, Cart> change) => (cart, _, _) => Task.FromResult(change(cart));

@@ -1,20 +1,19 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Machine.Wire;
 using BatchRules = ActorCluster.Client.Topics.BatchRules;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 using ErrorCodes = ActorCluster.Client.ErrorCodes;
+using Loops = ActorCluster.Client.Topics;
 using P = ActorCluster.Client.Wire.Topics;
 using SettleVerb = ActorCluster.Client.Topics.SettleVerb;
 
-namespace ActorCluster.Compatibility;
+namespace ActorCluster.Tests.Harness;
 
-/// <summary>
-/// Runs the client's consumer loops inside a node. It bypasses the HTTP routes, which would put JSON data on one line and report other
-/// exceptions than the released interfaces promise.
-/// </summary>
-internal sealed class NodeGroupCalls(TopicService topics, string topic, string group, string member, ValueSerializer values)
-    : Client.Topics.IGroupCalls
+/// <summary>Runs the client's consumer loops on a service, without HTTP, so that a fake replica or a seed decides each response.</summary>
+internal sealed class ServiceGroupCalls(TopicService topics, string topic, string group, string member) : Loops.IGroupCalls
 {
     private readonly GroupCalls _calls = topics.Calls;
 
@@ -22,11 +21,17 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
 
     public string Group => group;
 
-    public ValueSerializer Values => values;
+    public ValueSerializer Values => ValueSerializer.Default;
 
-    public Client.Values.FaultInjector? Faults => topics.Calls.Faults;
+    public FaultInjector? Faults => null;
 
     public bool KeepsContext => true;
+
+    public IAsyncEnumerable<ActorCluster.Client.ReceivedEvent> Share(int maxEvents = BatchRules.DefaultMaxEvents) =>
+        new Loops.GroupReceiver(this, _calls.Time, () => maxEvents).ReceiveAsync(default);
+
+    public IAsyncEnumerable<ActorCluster.Client.ConsumedEvent> Consume() =>
+        new Loops.GroupMember(this, topics.Settings.RedeliverAfter, _calls.Time).ConsumeAsync(topics.Settings.MaxFetchEvents, default);
 
     public async Task<P.ReceiveResponse> ReceiveAsync(int max, bool isFirst, CancellationToken cancellation)
     {
@@ -35,7 +40,7 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
             mayBeDone => _calls.ReceiveAsync(request with { Rejoin = isFirst || mayBeDone }, BatchRules.Wait, cancellation), cancellation));
     }
 
-    public async Task<IReadOnlyList<long>> SettleAsync(Client.Topics.SettleRequest settle, CancellationToken cancellation)
+    public async Task<IReadOnlyList<long>> SettleAsync(Loops.SettleRequest settle, CancellationToken cancellation)
     {
         var outcome = settle.Verb switch
         {
@@ -71,14 +76,13 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
         (await RepeatAsync(() => topics.AcknowledgeAsync(topic, group, member, new(offset), cancellation), cancellation))
             .Acknowledged.Position;
 
-    public Task ReleaseAsync(CancellationToken cancellation) => topics.IsStopped
-        ? Task.CompletedTask
-        : topics.FetchAsync(topic, group, member, maxEvents: 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(1), cancellation);
+    public Task ReleaseAsync(CancellationToken cancellation) =>
+        topics.FetchAsync(topic, group, member, maxEvents: 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(1), cancellation);
 
     public async Task<bool> ExistsAsync(CancellationToken cancellation)
     {
         var query = new GroupQuery(topic, group) { WithExistence = true };
-        return !topics.IsStopped && await _calls.AskAsync<GroupResult>(query, Consistency.Linearizable, cancellation) is { Exists: true };
+        return await _calls.AskAsync<GroupResult>(query, Consistency.Linearizable, cancellation) is { Exists: true };
     }
 
     public string? CodeOf(Exception failure) => failure switch
@@ -93,7 +97,7 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
         new CommandFailedException(new() { Code = Code.Conflict, Message = BatchRules.NotHeld(member, offset) });
 
     /// <summary>Goes on where a leader is lost, or too much is asked of the cluster for a while.</summary>
-    private Task<Machine.Wire.OperationResult> RepeatAsync(Func<Task<Machine.Wire.Answer>> call, CancellationToken cancellation) =>
+    private Task<OperationResult> RepeatAsync(Func<Task<Answer>> call, CancellationToken cancellation) =>
         _calls.RepeatAsync(
             async mayBeDone =>
             {
