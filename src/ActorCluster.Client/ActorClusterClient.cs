@@ -36,12 +36,13 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         // Registers, shared data and users belong to the whole cluster, so a tenant's work reaches them too.
         var unscoped = calls.InSpace(calls.OwnSpace).WithoutLeaders();
         Calls = calls;
-        Keys = new KeysClient(calls);
+        var keys = new KeysClient(calls);
+        Keys = keys;
         Leases = new LeasesClient(calls);
         Locks = new LocksClient(calls);
-        Elections = new ElectionsClient(Keys, Locks);
-        Topics = new TopicsClient(calls);
-        Streams = new StreamsClient(calls, Topics);
+        Elections = new ElectionsClient(keys, Locks);
+        OwnTopics = new TopicsClient(calls);
+        Streams = new StreamsClient(calls, OwnTopics);
         Sagas = new SagasClient(calls);
         Schedules = new SchedulesClient(calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);
@@ -61,26 +62,28 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     /// <summary>The transport, for packages that speak another protocol to the same nodes.</summary>
     internal ClusterCalls Calls { get; }
 
+    internal TopicsClient OwnTopics { get; }
+
     /// <inheritdoc cref="IActorCluster.Keys" />
-    public KeysClient Keys { get; }
+    public IKeysClient Keys { get; }
 
     /// <inheritdoc cref="IActorCluster.Leases" />
-    public LeasesClient Leases { get; }
+    public ILeasesClient Leases { get; }
 
     /// <inheritdoc cref="IActorCluster.Locks" />
-    public LocksClient Locks { get; }
+    public ILocksClient Locks { get; }
 
     /// <inheritdoc />
     public IElectionsClient Elections { get; }
 
     /// <inheritdoc cref="IActorCluster.Topics" />
-    public TopicsClient Topics { get; }
+    public ITopicsClient Topics => OwnTopics;
 
     /// <inheritdoc />
     public IStreamsClient Streams { get; }
 
     /// <inheritdoc cref="IActorCluster.Sagas" />
-    public SagasClient Sagas { get; }
+    public ISagasClient Sagas { get; }
 
     /// <inheritdoc />
     public ISchedulesClient Schedules { get; }
@@ -89,13 +92,13 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public IWorkflowSubscriptionsClient WorkflowSubscriptions { get; }
 
     /// <inheritdoc cref="IActorCluster.Registers" />
-    public RegistersClient Registers { get; }
+    public IRegistersClient Registers { get; }
 
     /// <inheritdoc cref="IActorCluster.Shared" />
-    public SharedClient Shared { get; }
+    public ISharedClient Shared { get; }
 
     /// <inheritdoc cref="IActorCluster.ReadModels" />
-    public ReadModelsClient ReadModels { get; }
+    public IReadModelsClient ReadModels { get; }
 
     /// <inheritdoc />
     public IMembersClient Members { get; }
@@ -113,22 +116,6 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public ISpacesClient Spaces { get; }
 
     private bool SharesConnections { get; init; }
-
-    IKeysClient IActorCluster.Keys => Keys;
-
-    ILeasesClient IActorCluster.Leases => Leases;
-
-    ILocksClient IActorCluster.Locks => Locks;
-
-    ITopicsClient IActorCluster.Topics => Topics;
-
-    ISagasClient IActorCluster.Sagas => Sagas;
-
-    IRegistersClient IActorCluster.Registers => Registers;
-
-    ISharedClient IActorCluster.Shared => Shared;
-
-    IReadModelsClient IActorCluster.ReadModels => ReadModels;
 
     /// <inheritdoc />
     public IActorCluster InSpace(string name)
@@ -206,5 +193,6 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         return ValueTask.CompletedTask;
     }
 
-    private ActorClusterClient Over(ClusterCalls calls) => new(calls) { SharesConnections = true, Topics = { Warn = Topics.Warn } };
+    private ActorClusterClient Over(ClusterCalls calls) =>
+        new(calls) { SharesConnections = true, OwnTopics = { Warn = OwnTopics.Warn } };
 }

@@ -7,7 +7,7 @@ namespace ActorCluster.Client;
 /// resulting <see cref="Bytes"/> unchanged. Each method throws a <see cref="System.Text.Json.JsonException"/> if a member would be lost.
 /// </summary>
 /// <param name="cluster">The client whose JSON options apply. With a mock or a wrapper, the default options apply.</param>
-public sealed class PayloadSerializer(IActorCluster cluster)
+internal sealed class PayloadSerializer(IActorCluster cluster)
 {
     private readonly ValueSerializer _values = (cluster as ActorClusterClient)?.Calls.Values ?? ValueSerializer.Default;
 

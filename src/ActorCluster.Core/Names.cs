@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core;
@@ -8,8 +7,7 @@ namespace ActorCluster.Core;
 /// Validates the names of topics, groups and sagas: 1 to 200 ASCII letters, digits and ". - _ :". The names appear in addresses, actor
 /// paths and log lines.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Names
+internal static class Names
 {
     /// <summary>The longest name, in characters.</summary>
     public const int MaxLength = 200;

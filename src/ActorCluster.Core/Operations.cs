@@ -1,22 +1,16 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core;
 
 /// <summary>One change that a command makes to the replicated state. Each feature defines its own operations.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Operation;
+internal abstract record Operation;
 
 /// <summary>The result of an operation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record OperationResult;
+internal abstract record OperationResult;
 
 /// <summary>A read-only request to the replicated state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Query;
+internal abstract record Query;
 
 /// <summary>The result of a query.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record QueryResult;
+internal abstract record QueryResult;
 
 /// <summary>
 /// The refusal of an operation or a query. A rejection is an expected result, and is the same on every node. A rejected command changes
@@ -24,8 +18,7 @@ public abstract record QueryResult;
 /// </summary>
 /// <param name="Reason">The kind of rule that the request breaks.</param>
 /// <param name="Message">What happened, where, and what to do.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Rejection(RejectionReason Reason, string Message)
+internal sealed record Rejection(RejectionReason Reason, string Message)
 {
     /// <summary>Whether the conflict is with an event that its member no longer holds, and not with a condition.</summary>
     internal bool IsDeliveryEnded { get; init; }
@@ -35,8 +28,7 @@ public sealed record Rejection(RejectionReason Reason, string Message)
 }
 
 /// <summary>Why the state machine rejects an operation or a query.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RejectionReason
+internal enum RejectionReason
 {
     /// <summary>The request is malformed; a retry does not help.</summary>
     Invalid,

@@ -14,7 +14,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ActorCluster.Kafka;
 
 /// <summary>Serves a node's topics to Kafka clients, at the address that its settings call <c>kafka</c>.</summary>
-public sealed class KafkaListener : IAsyncDisposable
+internal sealed class KafkaListener : IAsyncDisposable
 {
     private readonly SpaceBroker _broker;
     private readonly SpaceConnections _spaces;

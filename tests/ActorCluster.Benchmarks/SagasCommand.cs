@@ -81,10 +81,7 @@ internal static class SagasCommand
         var command = new Command("simulate", "Runs sagas of random definitions under faults, and checks the invariants") { seed, seeds };
         command.SetAction(parsed =>
         {
-            var sagas = Enumerable.Range(parsed.GetValue(seed), parsed.GetValue(seeds)).SelectMany(each => SagaSimulation.Run(each));
-            var lines = parsed.GetValue(seeds) == 1
-                ? sagas.Select(saga => SagaJson.Of(saga).ToJsonString())
-                : sagas.CountBy(saga => saga.Status).Select(count => $"{count.Value:N0} {count.Key}");
+            var lines = SagaSimulation.Report(parsed.GetValue(seed), parsed.GetValue(seeds));
             Console.WriteLine(string.Join('\n', lines));
         });
         return command;

@@ -18,7 +18,7 @@ public sealed class FailureCodeTests
     [InlineData(Code.Unavailable, ErrorCodes.Unavailable)]
     [InlineData(Code.OutcomeUnknown, ErrorCodes.OutcomeUnknown)]
     [InlineData(Code.Compacted, ErrorCodes.Compacted)]
-    public void The_code_alone_names_the_cause_and_so_does_the_text_of_an_earlier_node(Code code, string expected)
+    internal void The_code_alone_names_the_cause_and_so_does_the_text_of_an_earlier_node(Code code, string expected)
     {
         var refusal = GrpcErrors.Of(new() { Code = code, Message = GrpcException.CompactedText });
 

@@ -60,7 +60,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
 
     private TimeProvider Time => cluster.Client?.Calls.PollingTime ?? TimeProvider.System;
 
-    private ConsumerFilter Filter => field ??= new(definition, cluster.Client?.Topics, Member, log);
+    private ConsumerFilter Filter => field ??= new(definition, cluster.Client?.OwnTopics, Member, log);
 
     public bool IsRunning => !_running.IsCompleted;
 

@@ -69,7 +69,7 @@ public static class ActorClusterClientServices
         {
             var client = new ActorClusterClient(options(provider).ToCalls() with { FollowsScope = true });
             var log = provider.GetService<ILogger<ActorClusterClient>>();
-            client.Topics.Warn = (path, warning) => log?.LogWarning("{Path}: {Warning}", path, warning);
+            client.OwnTopics.Warn = (path, warning) => log?.LogWarning("{Path}: {Warning}", path, warning);
             return client;
         });
         services.AddSingleton(provider => new ClientJson(options(provider).Json));

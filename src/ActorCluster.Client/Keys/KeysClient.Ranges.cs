@@ -4,7 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Client;
 
 /// <content>Ranges of keys, and their history.</content>
-public sealed partial class KeysClient
+internal sealed partial class KeysClient
 {
     private const int SortAscending = 1;
     private const int SortDescending = 2;

@@ -6,7 +6,7 @@ using ActorCluster.Client.Wire.Keys;
 namespace ActorCluster.Client;
 
 /// <content>Watches.</content>
-public sealed partial class KeysClient
+internal sealed partial class KeysClient
 {
     /// <inheritdoc />
     public IAsyncEnumerable<KeyChange> WatchAsync(Bytes key, WatchOptions? options = null, CancellationToken cancellationToken = default) =>

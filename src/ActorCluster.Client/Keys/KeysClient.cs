@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -8,8 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IKeysClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class KeysClient : IKeysClient
+internal sealed partial class KeysClient : IKeysClient
 {
     private const int PageSize = 200;
 

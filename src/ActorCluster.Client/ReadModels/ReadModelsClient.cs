@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -6,8 +5,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IReadModelsClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadModelsClient : IReadModelsClient
+internal sealed class ReadModelsClient : IReadModelsClient
 {
     internal const string ListPath = "/v1/read-models";
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -6,8 +5,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IRegistersClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegistersClient : IRegistersClient
+internal sealed class RegistersClient : IRegistersClient
 {
     private readonly ClusterCalls _calls;
 

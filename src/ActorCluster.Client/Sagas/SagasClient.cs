@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
@@ -8,8 +7,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ISagasClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SagasClient : ISagasClient
+internal sealed class SagasClient : ISagasClient
 {
     internal const string Route = "/v1/sagas";
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 1000);

@@ -4,7 +4,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ISharedCounter" />
-public sealed class SharedCounter : ISharedCounter
+internal sealed class SharedCounter : ISharedCounter
 {
     private readonly SharedClient _shared;
     private readonly string _path;
@@ -27,7 +27,7 @@ public sealed class SharedCounter : ISharedCounter
 }
 
 /// <inheritdoc cref="ISharedFlag" />
-public sealed class SharedFlag : ISharedFlag
+internal sealed class SharedFlag : ISharedFlag
 {
     private readonly SharedClient _shared;
     private readonly string _path;
@@ -44,7 +44,7 @@ public sealed class SharedFlag : ISharedFlag
 }
 
 /// <inheritdoc cref="ISharedSet" />
-public sealed class SharedSet : ISharedSet
+internal sealed class SharedSet : ISharedSet
 {
     private readonly SharedClient _shared;
     private readonly string _path;
@@ -76,7 +76,7 @@ public sealed class SharedSet : ISharedSet
 }
 
 /// <inheritdoc cref="ISharedMap" />
-public sealed class SharedMap : ISharedMap
+internal sealed class SharedMap : ISharedMap
 {
     private readonly SharedClient _shared;
     private readonly string _path;

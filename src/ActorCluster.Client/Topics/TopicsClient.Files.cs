@@ -5,7 +5,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <content>Exports and imports.</content>
-public sealed partial class TopicsClient
+internal sealed partial class TopicsClient
 {
     /// <inheritdoc />
     public Task<long> ExportAsync(

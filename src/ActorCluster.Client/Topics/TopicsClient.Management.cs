@@ -10,7 +10,7 @@ using P = ActorCluster.Client.Wire.Topics;
 namespace ActorCluster.Client;
 
 /// <content>Batches, shared groups, and the settings of topics and groups. Failures are an <see cref="ActorClusterException"/>.</content>
-public sealed partial class TopicsClient
+internal sealed partial class TopicsClient
 {
     internal ClusterCalls Calls => _calls;
 

@@ -7,7 +7,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <content>Reads and searches, page by page.</content>
-public sealed partial class TopicsClient
+internal sealed partial class TopicsClient
 {
     private const int EventsPerPage = 500;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Legacy.Topics;
@@ -11,8 +10,7 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ITopicsClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class TopicsClient : ITopicsClient
+internal sealed partial class TopicsClient : ITopicsClient
 {
     private readonly ClusterCalls _calls;
     private readonly JoinedPublishes _publishes;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Histories;
@@ -6,14 +5,12 @@ namespace ActorCluster.Core.Histories;
 /// <summary>A promise that the record shows to be broken.</summary>
 /// <param name="What">Which, in a sentence.</param>
 /// <param name="Operations">The smallest part of the record that was found to show it, in the order of their starts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Violation(string What, IReadOnlyList<RecordedOperation> Operations);
+internal sealed record Violation(string What, IReadOnlyList<RecordedOperation> Operations);
 
 /// <summary>What a record shows.</summary>
 /// <param name="Violations">Empty where every promise was kept.</param>
 /// <param name="Undecided">Keys whose operations can be ordered in so many ways that the search was given up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistoryVerdict(IReadOnlyList<Violation> Violations, IReadOnlyList<string> Undecided)
+internal sealed record HistoryVerdict(IReadOnlyList<Violation> Violations, IReadOnlyList<string> Undecided)
 {
     public bool Holds => Violations.Count == 0 && Undecided.Count == 0;
 }
@@ -27,8 +24,7 @@ public sealed record HistoryVerdict(IReadOnlyList<Violation> Violations, IReadOn
 /// promise less than linearizability. See <see cref="RevisionRules"/>.</item>
 /// </list>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HistoryCheck
+internal static class HistoryCheck
 {
     public static HistoryVerdict Judge(IReadOnlyList<RecordedOperation> operations)
     {

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Histories;
 
 /// <summary>A point on the monotonic clock that all recorded operations share.</summary>
 /// <param name="Nanoseconds">Since whenever that clock began.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Moment(long Nanoseconds) : IComparable<Moment>
+internal readonly record struct Moment(long Nanoseconds) : IComparable<Moment>
 {
     public int CompareTo(Moment other) => Nanoseconds.CompareTo(other.Nanoseconds);
 
@@ -17,8 +15,7 @@ public readonly record struct Moment(long Nanoseconds) : IComparable<Moment>
 }
 
 /// <summary>What a client asked for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OperationKind
+internal enum OperationKind
 {
     Get,
     Put,
@@ -29,8 +26,7 @@ public enum OperationKind
 }
 
 /// <summary>What the client learnt of it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OperationOutcome
+internal enum OperationOutcome
 {
     /// <summary>It was answered.</summary>
     Ok,
@@ -43,8 +39,7 @@ public enum OperationOutcome
 }
 
 /// <summary>What the answer to a read is said to be.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadLevel
+internal enum ReadLevel
 {
     Linearizable,
     Lease,
@@ -60,8 +55,7 @@ public enum ReadLevel
 /// <param name="Start">Before the request went out.</param>
 /// <param name="End">After the answer was there.</param>
 /// <param name="Outcome">What the client learnt.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordedOperation(
+internal sealed record RecordedOperation(
     int Number, string Client, OperationKind Kind, string Key, Moment Start, Moment End, OperationOutcome Outcome)
 {
     /// <summary>What it writes: of a put and of a compare-and-set that found what it expected.</summary>

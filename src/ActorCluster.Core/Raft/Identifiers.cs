@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>A Raft term (§5.1). Terms count from 1; 0 precedes the first term.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Term(long Value) : IComparable<Term>
+internal readonly record struct Term(long Value) : IComparable<Term>
 {
     public static readonly Term Zero = new(0);
 
@@ -21,8 +18,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
 }
 
 /// <summary>A position in the log. The first entry is at 1; 0 is the position before it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+internal readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero = new(0);
 
@@ -45,8 +41,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 /// Identifies an entry: two entries with the same term and index are the same entry (log matching, §5.3).
 /// Ordered as §5.4.1 compares logs: by term, then by index.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EntryId(Term Term, LogIndex Index) : IComparable<EntryId>
+internal readonly record struct EntryId(Term Term, LogIndex Index) : IComparable<EntryId>
 {
     public static readonly EntryId Zero = new(Term.Zero, LogIndex.Zero);
 

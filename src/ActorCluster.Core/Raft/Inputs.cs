@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
 /// <summary>An event that a role handles in one step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Input
+internal abstract record Input
 {
     private Input()
     {

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -21,8 +19,7 @@ namespace ActorCluster.Core.Raft;
 /// <item>A snapshot covers only committed entries, and a member compacts only entries that one of its snapshots covers (§7).</item>
 /// </list>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantViolation(int rule, string what, string state) : Exception($"rule {rule} is broken: {what}. State: {state}")
+internal sealed class InvariantViolation(int rule, string what, string state) : Exception($"rule {rule} is broken: {what}. State: {state}")
 {
     /// <summary>The rule's number in the list above.</summary>
     public int Rule { get; } = rule;

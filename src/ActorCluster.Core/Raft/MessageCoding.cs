@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Raft;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Raft;
 /// The binary encoding of Raft messages: a number for the kind, the term, and then the message's own fields in order. A later version adds
 /// its new fields at the end of a message. An earlier version does not read them, and a field that is missing gets its default value.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MessageCoding
+internal static class MessageCoding
 {
     private enum Kind : byte
     {

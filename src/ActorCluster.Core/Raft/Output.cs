@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
@@ -23,8 +22,7 @@ namespace ActorCluster.Core.Raft;
 /// The target of this leader's leadership transfer; the leader takes no proposals during the transfer. If this becomes null again while the
 /// member still leads, the leader has abandoned the transfer.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Output(
+internal sealed record Output(
     Role Next,
     IReadOnlyList<JournalEvent> Persist,
     EntryId PersistedThrough,
@@ -78,12 +76,10 @@ public sealed record Output(
 /// The reads may be answered once this index is applied. Null if they cannot be confirmed now; request them again.
 /// </param>
 /// <param name="Proof">How the index was confirmed; null if there is no index.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadDecision(long ReadId, LogIndex? Index, ReadProof? Proof = null);
+internal sealed record ReadDecision(long ReadId, LogIndex? Index, ReadProof? Proof = null);
 
 /// <summary>The evidence that a read is linearizable.</summary>
 /// <param name="Leader">The leader that gave the read index.</param>
 /// <param name="Term">The leader's term at that time.</param>
 /// <param name="FromLease">True if the leader relied on its lease; false if a quorum confirmed its leadership.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadProof(NodeId Leader, Term Term, bool FromLease);
+internal readonly record struct ReadProof(NodeId Leader, Term Term, bool FromLease);

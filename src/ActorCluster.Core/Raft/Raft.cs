@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>The entry point to the Raft rules.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Raft
+internal static class Raft
 {
     /// <summary>Creates a member's first role after a start or restart: a follower that knows no leader.</summary>
     /// <param name="self">The member.</param>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Timeouts and limits of the Raft rules. Time is counted in ticks; the shell sets the length of a tick.</summary>
@@ -30,8 +28,7 @@ namespace ActorCluster.Core.Raft;
 /// if that is more.
 /// </param>
 /// <param name="Compaction">The options for log compaction.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftOptions(
+internal sealed record RaftOptions(
     int MinElectionTimeoutTicks,
     int MaxElectionTimeoutTicks,
     int HeartbeatTicks,
@@ -142,5 +139,4 @@ public sealed record RaftOptions(
 /// one snapshot after another and never catch up.
 /// </param>
 /// <param name="MaxChunkBytes">The size limit of one snapshot chunk sent to a member.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactionOptions(int TailEntries, long TailBytes, long HeldBytes, int MaxChunkBytes);
+internal sealed record CompactionOptions(int TailEntries, long TailBytes, long HeldBytes, int MaxChunkBytes);

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
 /// A seeded random number generator (splitmix64). The same seed gives the same numbers on every machine and in every version of the
 /// runtime.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Rng(ulong seed)
+internal sealed class Rng(ulong seed)
 {
     private ulong _state = seed;
 

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core;
 
 /// <summary>Reads varints and length-prefixed bytes. Bytes are not copied: the returned memory is a slice of the input.</summary>
 /// <exception cref="FormatException">Every method throws this if the input ends too early.</exception>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct CompactReader(ReadOnlyMemory<byte> bytes)
+internal struct CompactReader(ReadOnlyMemory<byte> bytes)
 {
     private int _position;
 

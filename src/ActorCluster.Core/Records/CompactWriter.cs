@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core;
 /// Writes varints and length-prefixed bytes. A message is written in two passes: the first only counts bytes, and the second writes into an
 /// array of exactly that size, so that payloads are copied once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct CompactWriter(Span<byte> target, bool counts)
+internal ref struct CompactWriter(Span<byte> target, bool counts)
 {
     private const int MinGatheredBytes = 256;
 

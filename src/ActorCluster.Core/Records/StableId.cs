@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core;
 /// Derives IDs from names with 64-bit FNV-1a, so that they are the same on every machine and in every version. An ID is never 0, which
 /// etcd's clients treat as "none".
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StableId
+internal static class StableId
 {
     private const ulong Offset = 14695981039346656037;
     private const ulong Prime = 1099511628211;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Core;
 
 /// <summary>Parses dates and times in the forms that people and programs write.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class TimeText
+internal static partial class TimeText
 {
     /// <summary>
     /// Parses a date or time that begins with an ISO 8601 date. The time is UTC unless it has an offset. Returns null for any other text.

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace ActorCluster.Core;
 
 /// <summary>A position in a distributed trace, as given by the W3C Trace Context headers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TraceContext
+internal sealed record TraceContext
 {
     /// <summary>The maximum length of <c>tracestate</c>, in characters. A longer value is dropped.</summary>
     public const int MaxStateLength = 512;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.StateMachine;
@@ -10,16 +9,14 @@ namespace ActorCluster.Core.Machine;
 /// Repeating the operation changes nothing.
 /// </summary>
 /// <param name="Format">The format's number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AgreeOnFormat(int Format) : Operation
+internal sealed record AgreeOnFormat(int Format) : Operation
 {
     /// <summary>The first format that is recorded. Its rules compare repeated events, and let retention wait for read models.</summary>
     public const int CheckedOutcomes = LogFormat.CheckedOutcomes;
 }
 
 /// <summary>The result of <see cref="AgreeOnFormat"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormatAgreed : OperationResult;
+internal sealed record FormatAgreed : OperationResult;
 
 /// <summary>Writes the agreed format into a snapshot. A release that lacks the format's rules refuses this block.</summary>
 internal sealed class FormatCursor(int format) : RecordCursor([block => block.Number(format)])

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace ActorCluster.Core.Machine;
 /// voters' times and the other members use the leader's, so a minority of wrong clocks has no effect. Each time is stored as an offset in
 /// milliseconds: the time of day minus this member's monotonic clock.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AgreedTime
+internal sealed class AgreedTime
 {
     /// <summary>A clock that differs from the cluster's time by less than this is trusted. All members must use the same value.</summary>
     public const long ToleranceMs = 10_000;

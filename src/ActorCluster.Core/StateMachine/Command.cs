@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Machine;
 
 /// <summary>The content of one log entry. Its operations are applied atomically and in order.</summary>
@@ -8,11 +6,9 @@ namespace ActorCluster.Core.Machine;
 /// <param name="Request">
 /// The request that waits for the result, so that its node can answer the client. It does not affect the state.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Command(long AtUnixMs, IReadOnlyList<Operation> Operations, RequestName Request = default);
+internal sealed record Command(long AtUnixMs, IReadOnlyList<Operation> Operations, RequestName Request = default);
 
 /// <summary>Identifies a request across all nodes. The default value means no request.</summary>
 /// <param name="Origin">The node's number (<see cref="StableId"/> of its name).</param>
 /// <param name="Number">That node's number for the request; never reused.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestName(ulong Origin, long Number);
+internal readonly record struct RequestName(ulong Origin, long Number);

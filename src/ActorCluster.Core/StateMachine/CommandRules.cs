@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -12,8 +11,7 @@ namespace ActorCluster.Core.Machine;
 /// Rules for combining operations in one command. Each operation is checked against the state before the command, so no operation may
 /// depend on another's outcome.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandRules
+internal static class CommandRules
 {
     /// <summary>Returns why the operations cannot form one command, or null if they can.</summary>
     public static Rejection? Check(IReadOnlyList<Operation> operations)

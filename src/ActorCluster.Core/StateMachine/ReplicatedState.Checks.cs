@@ -10,7 +10,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Machine;
 
 /// <content>Checks and decides all operations of a command on the state before it, so that applying them cannot fail.</content>
-public sealed partial class ReplicatedState
+internal sealed partial class ReplicatedState
 {
     private (Operation[] Prepared, Rejection? Rejection) Prepare(IReadOnlyList<Operation> operations)
     {

@@ -8,7 +8,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Machine;
 
 /// <content>What can be asked.</content>
-public sealed partial class ReplicatedState
+internal sealed partial class ReplicatedState
 {
     /// <summary>
     /// Answers a read-only transaction, or refuses it if its keys would take more memory than <paramref name="maxAnswerBytes"/>.

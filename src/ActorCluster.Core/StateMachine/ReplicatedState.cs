@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -28,8 +27,7 @@ namespace ActorCluster.Core.Machine;
 /// <item>A command makes at most one revision.</item>
 /// </list>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ReplicatedState
+internal sealed partial class ReplicatedState
 {
     /// <summary>Far more than an alarm's size, because each change copies the list.</summary>
     internal const int AlarmBytes = 16 << 10;

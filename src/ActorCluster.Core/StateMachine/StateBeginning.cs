@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
@@ -12,8 +11,7 @@ namespace ActorCluster.Core.Machine;
 /// The first block of a serialized state. No other block names the members, so replacing this block turns the state into that of another
 /// cluster.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateBeginning
+internal sealed class StateBeginning
 {
     private readonly StateHead _head;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Storage;
 
@@ -8,8 +7,7 @@ namespace ActorCluster.Core.Machine;
 /// A query for the whole state as of the first call. Each call returns one piece, and entries are applied between calls. The caller must
 /// repeat the query until the stream ends, or once more after setting <see cref="IsGivenUp"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateCopy : Query
+internal sealed record StateCopy : Query
 {
     private const int PieceBytes = 256 << 10;
 
@@ -87,8 +85,7 @@ internal enum CopiedBatches
 }
 
 /// <param name="Blocks">The next bytes of the stream; empty at its end.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult
+internal sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult
 {
     /// <summary>The batches that the blocks only name. They can be read until the next piece is asked for.</summary>
     internal IReadOnlyList<DetachedBatch> Detached { get; init; } = [];

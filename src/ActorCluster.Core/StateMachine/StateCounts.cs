@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
@@ -12,8 +11,7 @@ namespace ActorCluster.Core.Machine;
 /// Counts that any thread may read while entries are applied to a <see cref="ReplicatedState"/>. Each number is correct on its own, but two
 /// numbers may come from different moments.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateCounts
+internal sealed class StateCounts
 {
     private readonly EventStore _events;
     private readonly SagaStore _sagas;

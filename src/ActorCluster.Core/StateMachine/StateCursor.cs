@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Records;
@@ -14,8 +13,7 @@ namespace ActorCluster.Core.Machine;
 /// the blocks. Always dispose the cursor, even if the snapshot is abandoned: until then the state keeps data that it would otherwise
 /// discard.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateCursor : IDisposable
+internal sealed class StateCursor : IDisposable
 {
     private readonly RecordWriter _block = new();
     private readonly StateHead _head;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
@@ -24,8 +23,7 @@ namespace ActorCluster.Core.Machine;
 /// </code>
 /// The loaded state may point into the buffers that were passed in.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateLoader
+internal sealed class StateLoader
 {
     private readonly IStore _store;
     private readonly EventStore _events;

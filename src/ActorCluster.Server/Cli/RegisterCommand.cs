@@ -37,7 +37,7 @@ internal static class RegisterCommand
     };
 
     private static Command With(
-        Command command, Func<RegistersClient, string, ParseResult, Task> call, Action<JsonElement>? print = null) =>
+        Command command, Func<IRegistersClient, string, ParseResult, Task> call, Action<JsonElement>? print = null) =>
         command.Printing(async (client, parsed, cancellation) =>
         {
             var key = ApiCalls.Checked("register", parsed.GetValue(Key)!);

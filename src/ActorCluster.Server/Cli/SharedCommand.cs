@@ -25,7 +25,7 @@ internal static class SharedCommand
     private static readonly Argument<string[]> Members = Texts("member");
     private static readonly Argument<string[]> Keys = Texts("key");
 
-    private delegate Task Call(SharedClient shared, string name, SharedDemand demand, ParseResult parsed);
+    private delegate Task Call(ISharedClient shared, string name, SharedDemand demand, ParseResult parsed);
 
     public static Command Create() => new("shared", "Counters, flags, sets and maps that a node changes also when it is cut off from the others")
     {

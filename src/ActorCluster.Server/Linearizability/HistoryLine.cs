@@ -17,7 +17,7 @@ namespace ActorCluster.Server.Linearizability;
 /// <item>where the answer named them: <c>revision</c> of the store, <c>modRevision</c> of what was found.</item>
 /// </list>
 /// </summary>
-public static class HistoryLine
+internal static class HistoryLine
 {
     private static readonly string[] Known =
     [

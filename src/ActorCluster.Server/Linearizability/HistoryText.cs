@@ -4,7 +4,7 @@ using ActorCluster.Core.Histories;
 namespace ActorCluster.Server.Linearizability;
 
 /// <summary>A recorded operation for people.</summary>
-public static class HistoryText
+internal static class HistoryText
 {
     /// <summary>A line; times in milliseconds since <paramref name="begin"/>.</summary>
     public static string Of(RecordedOperation operation, Moment begin)

@@ -12,7 +12,7 @@ namespace ActorCluster.Server.Nodes;
 /// <param name="Nodes">The nodes, without processes yet.</param>
 /// <param name="DataDirectory">Absolute.</param>
 /// <param name="Settings">HOCON that names the members, on top of the user's file.</param>
-public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string DataDirectory, string Settings)
+internal sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, string DataDirectory, string Settings)
 {
     private const int DefaultCount = 3;
     private const int FirstClientPort = 2379;

@@ -6,7 +6,7 @@ using ActorCluster.Settings;
 namespace ActorCluster.Server.Nodes;
 
 /// <summary>The node processes of a cluster on this machine: starts them, keeps them running, stops them.</summary>
-public sealed class ClusterProcesses : IAsyncDisposable
+internal sealed class ClusterProcesses : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly Backoff Restarts = Backoff.OfMilliseconds(100, 900);
@@ -230,7 +230,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
 }
 
 /// <summary>A cluster was not started, and nothing of it was.</summary>
-public sealed class StartRefusedException(IReadOnlyList<string> reasons) : Exception(string.Join(Environment.NewLine, reasons))
+internal sealed class StartRefusedException(IReadOnlyList<string> reasons) : Exception(string.Join(Environment.NewLine, reasons))
 {
     /// <summary>Why, a line each.</summary>
     public IReadOnlyList<string> Reasons { get; } = reasons;

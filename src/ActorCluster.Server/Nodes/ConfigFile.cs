@@ -4,7 +4,7 @@ using Akka.Configuration;
 namespace ActorCluster.Server.Nodes;
 
 /// <summary>HOCON files with their includes.</summary>
-public static class ConfigFile
+internal static class ConfigFile
 {
     /// <summary>Reads a file; includes in it are relative to the file that they stand in.</summary>
     /// <exception cref="ConfigurationException">It cannot be read or parsed; says where.</exception>

@@ -7,7 +7,7 @@ namespace ActorCluster.Server.Nodes;
 /// Ports of 127.0.0.1 that nobody listens at. They are none of those that systems give to outgoing connections, of which one could take them
 /// before the caller does.
 /// </summary>
-public static class FreePorts
+internal static class FreePorts
 {
     private const int Lowest = 15_000;
     private const int Highest = 32_767;

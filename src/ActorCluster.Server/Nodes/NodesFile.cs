@@ -8,11 +8,11 @@ namespace ActorCluster.Server.Nodes;
 /// <param name="Client">gRPC for clients.</param>
 /// <param name="Http">HTTP.</param>
 /// <param name="Remoting">Actor remoting between the nodes.</param>
-public sealed record RunningNode(string Name, int Pid, string Client, string Http, string Remoting);
+internal sealed record RunningNode(string Name, int Pid, string Client, string Http, string Remoting);
 
 /// <summary>The file that says which node processes run: <c>{"nodes":[{"name":…,"pid":…,"client":…,"http":…,"remoting":…},…]}</c>.</summary>
 /// <remarks>A node that does not run has no <c>pid</c>.</remarks>
-public static class NodesFile
+internal static class NodesFile
 {
     /// <summary>The nodes in the file; none where there is no file.</summary>
     /// <exception cref="StartRefusedException">It does not say which nodes there are.</exception>

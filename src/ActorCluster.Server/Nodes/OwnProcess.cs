@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace ActorCluster.Server.Nodes;
 
 /// <summary>This program as a command for a process of its own.</summary>
-public static class OwnProcess
+internal static class OwnProcess
 {
     /// <summary>What a program that only starts nodes says in its runtime configuration: where the server's own program is. The copy beside it may not be compiled ahead of time.</summary>
     private const string ProgramKey = "ActorCluster.Server.Program";

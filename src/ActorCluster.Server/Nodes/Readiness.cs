@@ -8,7 +8,7 @@ using ActorCluster.Server.Client;
 namespace ActorCluster.Server.Nodes;
 
 /// <summary>Whether nodes serve. Asks only what needs no login.</summary>
-public static class Readiness
+internal static class Readiness
 {
     /// <summary>Between attempts to connect. Once a node listens, its answer waits for the election.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);

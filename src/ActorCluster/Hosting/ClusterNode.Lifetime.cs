@@ -58,7 +58,7 @@ public sealed partial class ClusterNode
     /// lookup also finds out whether it was removed. If null, the node asks at the members' client addresses.
     /// </param>
     /// <inheritdoc cref="Start(Config, NodeId, IEnumerable{SagaDefinition})"/>
-    public static ClusterNode Start(Config config, NodeId name, MemberLookup? lookup, params IEnumerable<SagaDefinition> sagas) =>
+    internal static ClusterNode Start(Config config, NodeId name, MemberLookup? lookup, params IEnumerable<SagaDefinition> sagas) =>
         Start(config, name, lookup, sagas, [], []);
 
     /// <inheritdoc cref="Start(Config, NodeId, MemberLookup, IEnumerable{SagaDefinition})"/>

@@ -75,14 +75,11 @@ public sealed partial class ClusterNode
     /// <summary>The settings that this node was started with.</summary>
     public NodeSettings Settings => Replica.Settings;
 
-    /// <summary>
-    /// The node's actor system. Its event stream reports applied changes (<see cref="TopicAdvanced"/>, <see cref="SagaTouched"/>,
-    /// <see cref="LeadershipChanged"/>).
-    /// </summary>
+    /// <summary>The node's actor system. Its event stream has each <see cref="BreakerStateChanged"/>.</summary>
     public ActorSystem System => Replica.System;
 
     /// <summary>The circuit breakers of this node.</summary>
-    public CircuitBreakers Breakers => Replica.Breakers;
+    internal CircuitBreakers Breakers => Replica.Breakers;
 
     /// <summary>
     /// Completes once this node has confirmed a linearizable read. Faults with <see cref="ReadUnavailableException"/> if the node stops
@@ -103,7 +100,7 @@ public sealed partial class ClusterNode
     /// Transfers leadership if this node is the leader and there is another voter. This is the first step of a stop that clients do not
     /// notice. With an archive, it first waits for the latest writes while their upload advances, and logs an error if that fails.
     /// </summary>
-    public async Task StepAsideAsync()
+    internal async Task StepAsideAsync()
     {
         await Replica.Node.FlushAuditAsync();
         if (Replica.Services.Find<FinalUpload>() is { } upload && !Replica.Scope.WhenStopped.IsCompleted)

@@ -34,7 +34,7 @@ public sealed class TableLoadsTests(StreamsHost fixture) : StreamsSuite(fixture)
             await AppendAsync(new Rung(1));
         }
 
-        var batch = await ((ActorClusterClient)Cluster).Topics.FollowAsync(Topic, from: 1, CancellationToken.None, takesVersions: true)
+        var batch = await ((ActorClusterClient)Cluster).OwnTopics.FollowAsync(Topic, from: 1, default, takesVersions: true)
             .Take(57).ToListAsync();
 
         Assert.Equal(keys.Select(_ => (int?)2), loads.TryFold(keys, batch)?.Rows.Select(row => row.State?.Cash));

@@ -7,7 +7,10 @@ namespace ActorCluster.Core.Tests.Architecture;
 /// <summary>An internal type's namespace is its folder, without the layer.</summary>
 public sealed partial class NamespaceTests
 {
-    /// <summary>A file keeps its namespace if it has a public type or one that settings name, or is listed in older-style.txt.</summary>
+    /// <summary>Files whose types were public. Log categories and stored data may hold their names.</summary>
+    private const string ListFile = "tests/ActorCluster.Core.Tests/Architecture/older-namespaces.txt";
+
+    /// <summary>A file keeps its namespace if it has a public type or one that settings name, or is in one of the two lists.</summary>
     [Fact]
     public void Namespaces_of_internal_types_follow_their_folders()
     {
@@ -16,6 +19,7 @@ public sealed partial class NamespaceTests
         var keptFiles = types.Where(type => type.DeclaredAccessibility == Accessibility.Public || named.Contains(type.ToDisplayString()))
             .SelectMany(BoundSource.FilesOf)
             .Concat(File.ReadLines(Path.Combine(Repository.Root, StyleTests.ListFile)).Select(line => line.Split(' ')[0]))
+            .Concat(File.ReadLines(Path.Combine(Repository.Root, ListFile)))
             .ToHashSet();
 
         BoundSource.AssertNone(

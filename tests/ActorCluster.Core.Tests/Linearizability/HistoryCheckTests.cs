@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Tests.Linearizability;
 /// <summary>Records that are known to be good and known to be bad, one idea each.</summary>
 public sealed class HistoryCheckTests
 {
-    public static TheoryData<string, RecordedOperation[]> Good => new()
+    public static IEnumerable<object[]> Good => new TheoryData<string, RecordedOperation[]>
     {
         { "nothing", [] },
         { "one after the other", [Put(0, 1, "a"), Get(2, 3, "a"), Delete(4, 5, "a"), Get(6, 7, null)] },
@@ -28,7 +28,7 @@ public sealed class HistoryCheckTests
         { "a lost write between two revisions", [Put(0, 1, "a", 2), Put(2, 3, "b").Lost(), Get(4, 5, "b", 3, 3), Put(6, 7, "c", 4), Get(8, 9, "c", 4, 4)] },
     };
 
-    public static TheoryData<string, RecordedOperation[], int> Bad => new()
+    public static IEnumerable<object[]> Bad => new TheoryData<string, RecordedOperation[], int>
     {
         { "a stale read", [Put(0, 1, "a"), Put(2, 3, "b"), Get(4, 5, "a")], 3 },
         { "a lost update", [Put(0, 1, "a"), Get(2, 3, null)], 2 },
@@ -60,7 +60,7 @@ public sealed class HistoryCheckTests
 
     [Theory]
     [MemberData(nameof(Good))]
-    public void A_good_record_holds(string what, RecordedOperation[] operations)
+    internal void A_good_record_holds(string what, RecordedOperation[] operations)
     {
         var verdict = Judge(operations);
         Assert.True(verdict.Holds, $"{what}: {string.Join("; ", verdict.Violations.Select(violation => violation.What))}");
@@ -68,7 +68,7 @@ public sealed class HistoryCheckTests
 
     [Theory]
     [MemberData(nameof(Bad))]
-    public void A_bad_record_is_found_and_its_smallest_part_is_shown(string what, RecordedOperation[] operations, int smallest)
+    internal void A_bad_record_is_found_and_its_smallest_part_is_shown(string what, RecordedOperation[] operations, int smallest)
     {
         var violation = Assert.Single(Judge(operations).Violations);
         Assert.True(violation.Operations.Count == smallest, $"{what}: {string.Join("; ", violation.Operations)}");

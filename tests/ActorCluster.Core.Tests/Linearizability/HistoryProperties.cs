@@ -41,7 +41,7 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     [InlineData(ReadLevel.Lease)]
     [InlineData(ReadLevel.Bounded)]
     [InlineData(ReadLevel.Local)]
-    public void A_planted_stale_read_is_found_by_either_look(ReadLevel level)
+    internal void A_planted_stale_read_is_found_by_either_look(ReadLevel level)
     {
         var isStrict = level is ReadLevel.Linearizable or ReadLevel.Lease;
         foreach (ulong seed in Tier.Seeds(1, 200))

@@ -57,7 +57,7 @@ public sealed class IdentityFacts
     [InlineData(2, new ulong[] { 0x20, 0x22 }, RefusalReason.OlderCopy)]
     [InlineData(4, new ulong[] { 0x20, 0x22, 0x23, 0x24 }, RefusalReason.OlderCopy)]
     [InlineData(4, new ulong[] { 0x21, 0x22, 0x23, 0x2f }, RefusalReason.OlderCopy)]
-    public void Who_starts_again_must_have_the_start_at_which_it_was_last_met_among_its_own(long count, ulong[] nonces, RefusalReason? refused)
+    internal void Who_starts_again_must_have_the_start_at_which_it_was_last_met_among_its_own(long count, ulong[] nonces, RefusalReason? refused)
     {
         var role = Met("n1", "n2", 1, 0x21);
         var output = Hear(role, "n2", new Hello(new Term(1), nonces), IdentityOf("n2", count, (ulong)(0x20 + count), nonces[^2]));

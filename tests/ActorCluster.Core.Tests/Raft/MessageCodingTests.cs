@@ -11,8 +11,8 @@ public sealed class MessageCodingTests
     private static readonly EntryId Last = new(new Term(6), new LogIndex(300));
     private static readonly Entry Entry = new(new EntryId(Term, new LogIndex(301)), EntryKind.Command, new byte[] { 1, 2, 3 });
 
-    public static TheoryData<RaftMessage> Messages =>
-    [
+    public static IEnumerable<object[]> Messages => new TheoryData<RaftMessage>
+    {
         new PreVoteRequest(Term, Last),
         new PreVoteReply(Term, true),
         new VoteRequest(Term, Last),
@@ -26,16 +26,16 @@ public sealed class MessageCodingTests
         new TimeoutNow(Term, new Stamp(40)),
         new NotAMember(Term, Last),
         new NotAMember(Term, Last, ulong.MaxValue - 7),
-    ];
+    };
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void A_message_comes_back_as_it_was(RaftMessage message) =>
+    internal void A_message_comes_back_as_it_was(RaftMessage message) =>
         Same(message, Wire.Read(Wire.Write(message, WireVersion.Current), WireVersion.Current));
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void The_first_version_and_the_current_one_agree_on_what_both_know(RaftMessage message)
+    internal void The_first_version_and_the_current_one_agree_on_what_both_know(RaftMessage message)
     {
         var known = Wire.Read(Wire.Write(message, WireVersion.First), WireVersion.First);
         Same(known, Wire.Read(Wire.Write(message, WireVersion.First), WireVersion.Current));
@@ -44,7 +44,7 @@ public sealed class MessageCodingTests
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void A_message_that_ends_too_early_is_no_message(RaftMessage message)
+    internal void A_message_that_ends_too_early_is_no_message(RaftMessage message)
     {
         var bytes = Wire.Write(message, WireVersion.First);
         for (var length = 0; length < bytes.Length; length++)

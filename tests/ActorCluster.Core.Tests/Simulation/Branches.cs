@@ -102,7 +102,7 @@ public enum Way
 }
 
 /// <summary>Counts the branches of Raft's roles that a run met, each by name.</summary>
-public sealed class Branches
+internal sealed class Branches
 {
     private static readonly int Parts = Enum.GetValues<Part>().Length;
     private static readonly int Causes = Enum.GetValues<Cause>().Length;

@@ -92,7 +92,7 @@ public enum Met
 }
 
 /// <summary>Counts what was met.</summary>
-public sealed class Coverage
+internal sealed class Coverage
 {
     private readonly long[] counts = new long[Enum.GetValues<Met>().Length];
     private readonly long[] faults = new long[Enum.GetValues<FaultKind>().Length];

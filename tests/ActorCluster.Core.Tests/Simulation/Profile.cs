@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Tests.Simulation;
 /// What a seed's world is like. Every seed draws its own mixture, so that some runs meet one kind of trouble alone and much of it and others
 /// meet all kinds at once. Time is in units; a tick is <see cref="TickUnits"/> of them.
 /// </summary>
-public sealed record Profile(
+internal sealed record Profile(
     int Members,
     RaftOptions Options,
     int Clients,

@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster.Core.Tests.Simulation;
 
 /// <summary>A protocol that keeps members agreed on one log, as the simulator sees it. Raft runs alone or beside registers.</summary>
-public interface IProtocol
+internal interface IProtocol
 {
     string Name { get; }
 
@@ -69,7 +69,7 @@ public interface IProtocol
 }
 
 /// <summary>The rules of one member while it is up.</summary>
-public interface IMember
+internal interface IMember
 {
     /// <summary>Takes an input of the protocol-neutral kind.</summary>
     Asked Step(Happening happening);
@@ -103,7 +103,7 @@ public interface IMember
 }
 
 /// <summary>What happens to a member, whatever its protocol.</summary>
-public abstract record Happening
+internal abstract record Happening
 {
     public sealed record Tick : Happening
     {
@@ -140,10 +140,10 @@ public abstract record Happening
 }
 
 /// <summary>A message on its way.</summary>
-public readonly record struct Parcel(NodeId To, object Message);
+internal readonly record struct Parcel(NodeId To, object Message);
 
 /// <summary>What a step asks for, whatever the protocol; the members are those of <see cref="Output"/>.</summary>
-public sealed record Asked(
+internal sealed record Asked(
     IReadOnlyList<object> Persist,
     object PersistToken,
     IReadOnlyList<Parcel> Send,
@@ -175,7 +175,7 @@ public sealed record Asked(
 }
 
 /// <summary>Who the members of the simulated cluster are, as somebody who sees all of it knows.</summary>
-public interface IMembership
+internal interface IMembership
 {
     /// <summary>The last configuration that is committed anywhere.</summary>
     Configuration Committed { get; }
@@ -200,4 +200,4 @@ public interface IMembership
 }
 
 /// <summary>A rule of safety or of progress was broken in a simulated cluster.</summary>
-public sealed class SimulationFailure(string what, Exception? inner = null) : Exception(what, inner);
+internal sealed class SimulationFailure(string what, Exception? inner = null) : Exception(what, inner);

@@ -10,16 +10,16 @@ namespace ActorCluster.Core.Tests.Simulation;
 /// <param name="Protocol">
 /// "raft"; "registers": Raft, and registers beside its log; or "contended-register": the same, with one register that all clients use.
 /// </param>
-public sealed record SimulationSettings(ulong Seed, long Steps, int? Members = null, string? Bug = null, string Protocol = "raft");
+internal sealed record SimulationSettings(ulong Seed, long Steps, int? Members = null, string? Bug = null, string Protocol = "raft");
 
 /// <summary>How a run ended.</summary>
 /// <param name="Failure">What was broken; null where nothing was.</param>
 /// <param name="Coverage">What the run met.</param>
 /// <param name="FaultFreeUnits">How long the cluster took to serve everybody again after the faults ended.</param>
-public sealed record SimulationResult(ulong Seed, string? Failure, Coverage Coverage, long FaultFreeUnits);
+internal sealed record SimulationResult(ulong Seed, string? Failure, Coverage Coverage, long FaultFreeUnits);
 
 /// <summary>Runs one simulated cluster: a time of faults, then a time without, in which it must make progress.</summary>
-public static class Simulator
+internal static class Simulator
 {
     /// <summary>Within so many of the longest election time-outs everything works again. Generous: what it must catch is "never".</summary>
     private const int PatienceElections = 60;

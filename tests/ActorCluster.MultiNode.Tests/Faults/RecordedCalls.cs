@@ -150,4 +150,4 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
 /// <summary>How a call ended.</summary>
 /// <param name="Operation">As it was recorded.</param>
 /// <param name="Error">What the node said where it is not ok.</param>
-public sealed record CallResult(RecordedOperation Operation, string? Error);
+internal sealed record CallResult(RecordedOperation Operation, string? Error);

@@ -51,7 +51,7 @@ public abstract class MembersSpec(string settings = "") : MultiProcessSpec
     }
 
     /// <param name="lookup">Asks other members at their clients' addresses; null: they cannot be asked.</param>
-    protected void StartMember(MemberLookup? lookup = null)
+    private protected void StartMember(MemberLookup? lookup = null)
     {
         var config = ConfigurationFactory.ParseString($"actorcluster.data-directory = {ConfigFile.Quote(Path.Combine(Folder, "data"))}")
             .WithFallback(ConfigurationFactory.ParseString(settings))

@@ -14,8 +14,8 @@ public sealed class HistorySpec : IDisposable
 
     private readonly string file = Path.GetTempFileName();
 
-    public static TheoryData<RecordedOperation> Operations =>
-    [
+    public static IEnumerable<object[]> Operations => new TheoryData<RecordedOperation>
+    {
         Of(OperationKind.Put) with { Value = "\"é\"", Revision = new Revision(7) },
         Of(OperationKind.Put, OperationOutcome.Unknown) with { Value = "v" },
         Of(OperationKind.Get) with { Found = "v", Revision = new Revision(7), ModRevision = new Revision(5) },
@@ -28,13 +28,13 @@ public sealed class HistorySpec : IDisposable
         Of(OperationKind.CompareAndSet) with { Expected = null, Value = "v", Succeeded = true },
         Of(OperationKind.CompareAndSet) with { Expected = "u", Value = "v", Found = "w" },
         Of(OperationKind.CompareAndSet, OperationOutcome.Unknown) with { Expected = "u", Value = "v" },
-    ];
+    };
 
     public void Dispose() => File.Delete(file);
 
     [Theory]
     [MemberData(nameof(Operations))]
-    public void AnOperationIsReadAsItWasWritten(RecordedOperation operation)
+    internal void AnOperationIsReadAsItWasWritten(RecordedOperation operation)
     {
         var line = new ArrayBufferWriter<byte>();
         HistoryLine.Write(operation, line);

@@ -4,7 +4,7 @@ using ActorCluster.Client.Values.Serialization;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IHeldLock" />
-public sealed class HeldLock : IHeldLock
+internal sealed class HeldLock : IHeldLock
 {
     private readonly KeysClient _keys;
     private readonly KeyLease _lease;

@@ -8,7 +8,7 @@ using ActorCluster.Client.Wire.Keys;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IKeyLease" />
-public sealed class KeyLease : IKeyLease
+internal sealed class KeyLease : IKeyLease
 {
     /// <summary>Marks a renewal that a timer has sent. The node may delay it, so that many share an entry of the log.</summary>
     internal const string BackgroundHeader = "actorcluster-background";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
@@ -8,8 +7,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ILeasesClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeasesClient : ILeasesClient
+internal sealed class LeasesClient : ILeasesClient
 {
     private readonly ClusterCalls _calls;
 

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="ILocksClient" />
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LocksClient : ILocksClient
+internal sealed class LocksClient : ILocksClient
 {
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);

@@ -1,39 +1,29 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.ActorStores;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ActorQuery(string Store) : Query;
+internal abstract record ActorQuery(string Store) : Query;
 
 /// <summary>The positions above <paramref name="After"/> and up to <paramref name="Through"/>, and how many items are wanted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PageRange(long After, long Through, int Max);
+internal readonly record struct PageRange(long After, long Through, int Max);
 
 /// <summary>Positions are sequence numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EventsOfIdQuery(string Store, string Id, PageRange Range) : ActorQuery(Store);
+internal sealed record EventsOfIdQuery(string Store, string Id, PageRange Range) : ActorQuery(Store);
 
 /// <summary>Positions are offsets. Without a tag it finds all events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EventsOfTagQuery(string Store, string? Tag, PageRange Range) : ActorQuery(Store);
+internal sealed record EventsOfTagQuery(string Store, string? Tag, PageRange Range) : ActorQuery(Store);
 
 /// <summary>Counts events backwards from the end of the range. The page's <c>Next</c> is an offset before those it counted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CountBackQuery(string Store, string? Tag, PageRange Range) : ActorQuery(Store);
+internal sealed record CountBackQuery(string Store, string? Tag, PageRange Range) : ActorQuery(Store);
 
 /// <summary>Positions count the persistence IDs in the order of their first writes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PersistenceIdsQuery(string Store, PageRange Range) : ActorQuery(Store);
+internal sealed record PersistenceIdsQuery(string Store, PageRange Range) : ActorQuery(Store);
 
 /// <summary>Finds the newest snapshot in a range, with one of its parts; part 0 is empty.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorSnapshotQuery(string Store, string Id, SnapshotRange Range, int Part) : ActorQuery(Store);
+internal sealed record ActorSnapshotQuery(string Store, string Id, SnapshotRange Range, int Part) : ActorQuery(Store);
 
 /// <summary>The work for a page is bounded, so it may be short or empty before the end.</summary>
 /// <param name="Next">The next page begins after this position.</param>
 /// <param name="End">The highest position that was ever written.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorPage(long Next, long End) : QueryResult
+internal sealed record ActorPage(long Next, long End) : QueryResult
 {
     public IReadOnlyList<ActorEvent> Events { get; init; } = [];
 
@@ -44,9 +34,7 @@ public sealed record ActorPage(long Next, long End) : QueryResult
     public int Counted { get; init; }
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ActorEvent(string Id, long SequenceNr, long Offset, IReadOnlyList<string> Tags, ReadOnlyMemory<byte> Body);
+internal readonly record struct ActorEvent(string Id, long SequenceNr, long Offset, IReadOnlyList<string> Tags, ReadOnlyMemory<byte> Body);
 
 /// <param name="LastWrite">What the next <see cref="SnapshotChange"/> has to name.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FoundSnapshot(long LastWrite, SnapshotHead? Head, ReadOnlyMemory<byte> Data) : QueryResult;
+internal sealed record FoundSnapshot(long LastWrite, SnapshotHead? Head, ReadOnlyMemory<byte> Data) : QueryResult;

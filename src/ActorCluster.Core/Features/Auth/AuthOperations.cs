@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Auth;
 
 /// <summary>A change of users and roles. Hashes and keys are made before it enters the log, which never holds a password.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record AuthOperation : Operation
+internal abstract record AuthOperation : Operation
 {
     private AuthOperation()
     {
@@ -36,5 +34,4 @@ public abstract record AuthOperation : Operation
 }
 
 /// <param name="Revision"><see cref="AuthState.Revision"/> after the operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthChanged(long Revision) : OperationResult;
+internal sealed record AuthChanged(long Revision) : OperationResult;

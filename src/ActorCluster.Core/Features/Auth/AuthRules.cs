@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using static ActorCluster.Core.Auth.AuthOperation;
 using static ActorCluster.Core.Auth.AuthState;
@@ -10,8 +9,7 @@ namespace ActorCluster.Core.Auth;
 /// How users and roles change. While authentication is on, the user root exists and has the role root. Refusals have etcd's texts,
 /// because its clients compare them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AuthRules
+internal static class AuthRules
 {
     public const int TokenKeyBytes = 32;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Auth;
@@ -9,8 +8,7 @@ namespace ActorCluster.Core.Auth;
 /// <param name="TokenKey">Signs tokens; empty while authentication is off.</param>
 /// <param name="Users">By name.</param>
 /// <param name="Roles">The permissions of each role, in the order of their keys.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthState(
+internal sealed record AuthState(
     long Revision,
     ReadOnlyMemory<byte> TokenKey,
     ImmutableSortedDictionary<string, AuthUser> Users,
@@ -31,19 +29,16 @@ public sealed record AuthState(
 /// <param name="PasswordHash">Empty for a user who logs in by certificate only.</param>
 /// <param name="Stamp">The revision at which the user was added or got this password. Tokens with another stamp are void.</param>
 /// <param name="Roles">All of them exist, except perhaps root.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthUser(ReadOnlyMemory<byte> PasswordHash, long Stamp, ImmutableSortedSet<string> Roles)
+internal sealed record AuthUser(ReadOnlyMemory<byte> PasswordHash, long Stamp, ImmutableSortedSet<string> Roles)
 {
     internal static ImmutableSortedSet<string> NoRoles { get; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 }
 
 /// <summary>What a role may do with some keys.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyPermission(KeyAccess Access, KeyRange Keys);
+internal sealed record KeyPermission(KeyAccess Access, KeyRange Keys);
 
 /// <summary>Numbered as on etcd's wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KeyAccess
+internal enum KeyAccess
 {
     Read = 0,
     Write = 1,

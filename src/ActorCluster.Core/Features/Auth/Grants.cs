@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Auth;
 
 /// <summary>What all roles of one user allow together. With [a, c) from one role and [c, e) from another, the user has [b, d).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Grants
+internal sealed class Grants
 {
     private static readonly Comparer<KeyRange> ByKey =
         Comparer<KeyRange>.Create((left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));

@@ -1,13 +1,11 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Events.Topics;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>Operations on topics and consumer groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record EventOperation : Operation
+internal abstract record EventOperation : Operation
 {
     private protected EventOperation()
     {
@@ -17,8 +15,7 @@ public abstract record EventOperation : Operation
 /// <summary>Appends events to a topic, in order; the topic comes into being with its first event.</summary>
 /// <param name="Topic">A <see cref="Names">name</see>.</param>
 /// <param name="Events">At least one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : EventOperation
+internal sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : EventOperation
 {
     /// <summary>The trace in which they are published; null for none. It changes nothing but what their readers are told.</summary>
     public TraceContext? Trace { get; init; }
@@ -64,8 +61,7 @@ internal readonly record struct KeyVersionCheck(string Key, long Version)
 }
 
 /// <summary>The branch of a transaction that a <see cref="Publish"/> belongs to; numbered as in the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PublishWhen
+internal enum PublishWhen
 {
     Always = 0,
     TxnSucceeded = 1,
@@ -82,8 +78,7 @@ internal sealed record RepeatedPublish(Publish Publish) : EventOperation;
 /// <param name="Type">What kind of event, in the publisher's own words; may be empty.</param>
 /// <param name="Key">What it is about; may be empty.</param>
 /// <param name="Data">JSON where it is to be projected.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data)
+internal sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Events with the same ID are stored once within the topic's window; empty for none.</summary>
     public string MessageId { get; init; } = "";
@@ -120,13 +115,11 @@ public sealed record NewEvent(string Type, string Key, ReadOnlyMemory<byte> Data
 /// <param name="Member">Who asks: the same name again is the same member, after a restart too. Not empty.</param>
 /// <param name="MaxEvents">At least 1.</param>
 /// <param name="RedeliverAfterMs">How long they are this member's alone; at least 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchGroup(string Topic, string Group, string Member, int MaxEvents, long RedeliverAfterMs) : EventOperation;
+internal sealed record FetchGroup(string Topic, string Group, string Member, int MaxEvents, long RedeliverAfterMs) : EventOperation;
 
 /// <summary>Everything up to and with <paramref name="Offset"/> is done. Repeating it changes nothing.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Group">The group.</param>
 /// <param name="Member">Who was handed the events.</param>
 /// <param name="Offset">Within what was handed out to this member last, or done already.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcknowledgeGroup(string Topic, string Group, string Member, Offset Offset) : EventOperation;
+internal sealed record AcknowledgeGroup(string Topic, string Group, string Member, Offset Offset) : EventOperation;

@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Loss;
@@ -13,8 +12,7 @@ namespace ActorCluster.Core.Events;
 /// <param name="Type">The publisher's.</param>
 /// <param name="Key">The publisher's.</param>
 /// <param name="Data">The publisher's, shared with the command that brought it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key, ReadOnlyMemory<byte> Data)
+internal sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key, ReadOnlyMemory<byte> Data)
 {
     /// <summary>The trace in which it was published; null for none, and where a member of an earlier release has lost it.</summary>
     public TraceContext? Trace { get; init; }
@@ -64,8 +62,7 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
 }
 
 /// <summary>What operations on topics and groups give.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record EventResult : OperationResult
+internal abstract record EventResult : OperationResult
 {
     private protected EventResult()
     {
@@ -73,8 +70,7 @@ public abstract record EventResult : OperationResult
 }
 
 /// <summary>The offsets of the first and the last event; zero for delayed events, and for a branch that was not taken.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Published(Offset First, Offset Last) : EventResult
+internal sealed record Published(Offset First, Offset Last) : EventResult
 {
     /// <summary>How many events were not stored, because their message IDs are known.</summary>
     public int Duplicates { get; init; }
@@ -86,25 +82,21 @@ public sealed record Published(Offset First, Offset Last) : EventResult
 /// <param name="Events">What is handed out; empty where there is nothing, or where the group is busy.</param>
 /// <param name="Position">The last offset the group has acknowledged.</param>
 /// <param name="Busy">Who has them, where it is another member.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Fetched(IReadOnlyList<Event> Events, Offset Position, BusyGroup? Busy) : EventResult;
+internal sealed record Fetched(IReadOnlyList<Event> Events, Offset Position, BusyGroup? Busy) : EventResult;
 
 /// <param name="Member">Has the group's events.</param>
 /// <param name="UntilUnixMs">From then on another member gets them, in milliseconds since 1970 (UTC).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BusyGroup(string Member, long UntilUnixMs);
+internal sealed record BusyGroup(string Member, long UntilUnixMs);
 
 /// <param name="Position">The last offset the group has acknowledged.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Acknowledged(Offset Position) : EventResult;
+internal sealed record Acknowledged(Offset Position) : EventResult;
 
 /// <summary>Reads a topic.</summary>
 /// <param name="Topic">A topic without events reads as an empty one.</param>
 /// <param name="From">The first offset wanted; at least 1.</param>
 /// <param name="MaxEvents">At least 1.</param>
 /// <param name="MaxBytes">Of data; the first event comes whatever its size.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int MaxBytes) : Query
+internal sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int MaxBytes) : Query
 {
     /// <summary>If retention has removed the first event wanted, the answer begins later. Otherwise the query is refused.</summary>
     public bool SkipsRemoved { get; init; }
@@ -118,8 +110,7 @@ public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int M
 
 /// <param name="Events">In order, from the first one wanted.</param>
 /// <param name="Last">The topic's last offset.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : QueryResult
+internal sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : QueryResult
 {
     /// <summary>The first offset that the topic still has.</summary>
     public Offset First { get; init; } = Offset.First;
@@ -145,21 +136,17 @@ public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : Qu
 }
 
 /// <summary>Which topics there are.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicsQuery : Query;
+internal sealed record TopicsQuery : Query;
 
 /// <param name="Topics">Ordered by name.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicsResult(IReadOnlyList<TopicInfo> Topics) : QueryResult;
+internal sealed record TopicsResult(IReadOnlyList<TopicInfo> Topics) : QueryResult;
 
 /// <param name="Topic">Its name.</param>
 /// <param name="Last">Its last offset.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicInfo(string Topic, Offset Last);
+internal sealed record TopicInfo(string Topic, Offset Last);
 
 /// <summary>Where a consumer group stands.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupQuery(string Topic, string Group) : Query
+internal sealed record GroupQuery(string Topic, string Group) : Query
 {
     /// <summary>Asks for <see cref="GroupResult.Exists"/> too. Without it, results equal those that earlier releases gave.</summary>
     public bool WithExistence { get; init; }
@@ -168,8 +155,7 @@ public sealed record GroupQuery(string Topic, string Group) : Query
 /// <param name="Position">The last offset it has acknowledged; 0 for a group never heard of.</param>
 /// <param name="Last">The topic's last offset.</param>
 /// <param name="Delivery">What is handed out and not yet acknowledged.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? Delivery) : QueryResult
+internal sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? Delivery) : QueryResult
 {
     /// <summary>False for a group that was never created, or was deleted; null if it was not asked for.</summary>
     public bool? Exists { get; init; }
@@ -186,5 +172,4 @@ public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? De
 /// <param name="Member">Whose.</param>
 /// <param name="Last">Up to which offset; from the group's position on.</param>
 /// <param name="UntilUnixMs">From then on another member gets them, in milliseconds since 1970 (UTC).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupDelivery(string Member, Offset Last, long UntilUnixMs);
+internal sealed record GroupDelivery(string Member, Offset Last, long UntilUnixMs);

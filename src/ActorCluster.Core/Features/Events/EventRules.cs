@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events.Batches;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>What can be said of operations and queries without looking at the topics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EventRules
+internal static class EventRules
 {
     /// <summary>The longest time that a member may keep events to itself, in milliseconds: a day.</summary>
     public const long MaxRedeliverAfterMs = 24 * 60 * 60 * 1000;

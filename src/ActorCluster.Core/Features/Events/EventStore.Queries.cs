@@ -7,7 +7,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Events;
 
 /// <content>What can be asked.</content>
-public sealed partial class EventStore
+internal sealed partial class EventStore
 {
     private IEnumerable<Topic> Existing => _topics.Values.Where(topic => topic.Exists);
 

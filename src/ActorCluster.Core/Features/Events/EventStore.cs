@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Legacy.Formats;
@@ -8,8 +7,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Events;
 
 /// <summary>All topics and all consumer groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class EventStore
+internal sealed partial class EventStore
 {
     /// <summary>The most data, in bytes, that is handed to a group's member at once; one event comes whatever its size.</summary>
     public const int MaxDeliveryBytes = 1 << 20;

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Events;
 
 /// <summary>A position in a topic: the first event is 1; 0 stands before it. Events keep their offsets.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {
     /// <summary>Before the first event.</summary>

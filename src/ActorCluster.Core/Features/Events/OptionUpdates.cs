@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Events;
 
 /// <summary>Properties of <see cref="TopicOptions"/> and <see cref="GroupOptions"/>, by their names; numbered as in the log.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ChangedOptions
+internal enum ChangedOptions
 {
     None = 0,
     MaxAgeMs = 1 << 0,
@@ -30,12 +27,10 @@ public enum ChangedOptions
 }
 
 /// <summary>Asks for the options of a topic and of one of its groups, as they are stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredOptionsQuery(string Topic, string Group = "") : EventQuery;
+internal sealed record StoredOptionsQuery(string Topic, string Group = "") : EventQuery;
 
 /// <summary>The result of a <see cref="StoredOptionsQuery"/>. A missing topic has the defaults, and a missing group null.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredOptions(TopicOptions Topic, GroupOptions? Group) : QueryResult;
+internal sealed record StoredOptions(TopicOptions Topic, GroupOptions? Group) : QueryResult;
 
 /// <summary>Merges partial updates with the stored options when they are applied, so that concurrent updates all take effect.</summary>
 internal static class OptionUpdates

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Records;
 
@@ -7,24 +6,20 @@ namespace ActorCluster.Core.Events;
 /// <summary>Replaces a member's list of the read models that follow topics.</summary>
 /// <param name="Member">The node's name.</param>
 /// <param name="Positions">Empty if the node has no such read model.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReportProjections(string Member, IReadOnlyList<ProjectedOffset> Positions) : EventOperation;
+internal sealed record ReportProjections(string Member, IReadOnlyList<ProjectedOffset> Positions) : EventOperation;
 
 /// <summary>How far a read model has consumed a topic.</summary>
 /// <param name="Model">The read model's name.</param>
 /// <param name="Topic">The topic.</param>
 /// <param name="Through">The read model needs no event up to this offset any more.</param>
 /// <param name="IsShared">Whether all nodes use one set of tables.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProjectedOffset(string Model, string Topic, long Through, bool IsShared);
+internal sealed record ProjectedOffset(string Model, string Topic, long Through, bool IsShared);
 
 /// <summary>Asks for a member's last <see cref="ReportProjections"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReportedProjectionsQuery(string Member) : EventQuery;
+internal sealed record ReportedProjectionsQuery(string Member) : EventQuery;
 
 /// <summary>The result of a <see cref="ReportedProjectionsQuery"/>; null if the member has never reported.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReportedProjections(IReadOnlyList<ProjectedOffset>? Positions) : QueryResult;
+internal sealed record ReportedProjections(IReadOnlyList<ProjectedOffset>? Positions) : QueryResult;
 
 /// <summary>
 /// The read models as consumers, for <see cref="TopicOptions.RemoveConsumed"/>. Every member's own copy of a read model counts, and for

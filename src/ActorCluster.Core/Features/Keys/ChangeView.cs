@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Kv;
 
 /// <summary>A put or a deletion of one key.</summary>
 /// <param name="Current">The version that it made. A deletion has only the key and the revision.</param>
 /// <param name="Previous">The version before; null if the key did not exist, and possibly if that version is compacted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
+internal readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
 {
     public bool IsDeletion => Current.IsDeletion;
 
@@ -23,8 +20,7 @@ public readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
 /// <param name="Oldest">A running watch can go on from this revision. Not later than <paramref name="Compacted"/>.</param>
 /// <param name="Compacted">A new watch can begin at this revision.</param>
 /// <param name="Revision">The store's revision.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Oldest, Revision Compacted, Revision Revision)
+internal sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Oldest, Revision Compacted, Revision Revision)
 {
     /// <summary>The view of an empty store.</summary>
     public static readonly ChangeView Empty = new(default, default, default, Revision.First);
@@ -47,9 +43,7 @@ public sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Olde
 }
 
 /// <summary>Asks for the changes that the store keeps.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangesQuery : KvQuery;
+internal sealed record ChangesQuery : KvQuery;
 
 /// <summary>The answer to a <see cref="ChangesQuery"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangesQueryResult(ChangeView View) : QueryResult;
+internal sealed record ChangesQueryResult(ChangeView View) : QueryResult;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Keys;
 
 namespace ActorCluster.Core.Kv;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Kv;
 /// The watches that have read everything. Each is filed under the prefix that all its keys share, so a change costs one look-up for each
 /// length of a prefix, however many watches there are. A watch leaves with its first change and comes back once it has read all.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IdleWatches<T>
+internal sealed class IdleWatches<T>
     where T : WatchCursor
 {
     private readonly Dictionary<int, Dictionary<ReadOnlyMemory<byte>, HashSet<T>>> _byLength = [];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kv;
@@ -11,8 +10,7 @@ namespace ActorCluster.Core.Kv;
 /// <item>any other end: from the key on, without the end; a prefix "ab" is ["ab", "ac").</item>
 /// </list>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyRange(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> End)
+internal readonly record struct KeyRange(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> End)
 {
     private static readonly byte[] FromKeyOn = [0];
 

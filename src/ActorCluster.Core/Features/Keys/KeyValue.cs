@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core.Kv;
@@ -10,8 +9,7 @@ namespace ActorCluster.Core.Kv;
 /// <param name="Version">Counts the key's versions from 1 since it was created; 0 only inside the store, for "deleted here".</param>
 /// <param name="Value">The value's bytes.</param>
 /// <param name="Lease">The lease the key is bound to; 0 for none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyValue(
+internal sealed record KeyValue(
     ReadOnlyMemory<byte> Key, Revision CreateRevision, Revision ModRevision, long Version, ReadOnlyMemory<byte> Value, long Lease)
 {
     /// <summary>What stands in for a key that is not there when it is compared: all numbers 0.</summary>

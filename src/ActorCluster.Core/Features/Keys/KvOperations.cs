@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Kv;
 
 /// <summary>Operations on keys, as etcd v3 means them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record KvOperation : Operation
+internal abstract record KvOperation : Operation
 {
     private protected KvOperation()
     {
@@ -18,8 +15,7 @@ public abstract record KvOperation : Operation
 /// <param name="WithPrevious">The result shall hold the version before.</param>
 /// <param name="IgnoreValue">Keeps the key's value; the key must exist.</param>
 /// <param name="IgnoreLease">Keeps the key's lease; the key must exist.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Put(
+internal sealed record Put(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
     long Lease = 0,
@@ -30,18 +26,15 @@ public sealed record Put(
 /// <summary>Deletes keys. Where none was there, no revision is made.</summary>
 /// <param name="Keys">Which.</param>
 /// <param name="WithPrevious">The result shall hold what was deleted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteRange(KeyRange Keys, bool WithPrevious = false) : KvOperation;
+internal sealed record DeleteRange(KeyRange Keys, bool WithPrevious = false) : KvOperation;
 
 /// <summary>Forgets what only reads before a revision can see. It makes no revision of its own.</summary>
 /// <param name="Revision">The oldest that can still be read.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Compact(Revision Revision) : KvOperation;
+internal sealed record Compact(Revision Revision) : KvOperation;
 
 /// <summary>Reads keys; inside a transaction it sees what the transaction wrote before it.</summary>
 /// <param name="Keys">Which.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadRange(KeyRange Keys) : KvOperation
+internal sealed record ReadRange(KeyRange Keys) : KvOperation
 {
     /// <summary>At most so many pairs; 0 or less: all.</summary>
     public long Limit { get; init; }
@@ -78,8 +71,7 @@ public sealed record ReadRange(KeyRange Keys) : KvOperation
 /// <param name="Compares">All must hold for <paramref name="Success"/>.</param>
 /// <param name="Success">Done where they hold.</param>
 /// <param name="Failure">Done where one does not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Txn(
+internal sealed record Txn(
     IReadOnlyList<KeyCompare> Compares, IReadOnlyList<KvOperation> Success, IReadOnlyList<KvOperation> Failure) : KvOperation
 {
     /// <summary>The most comparisons, and the most operations in one branch, with all that is nested. Only the outermost counts.</summary>
@@ -101,13 +93,11 @@ internal sealed record SkippedWrite(KvResult Result) : KvOperation;
 /// <param name="Result">How it must stand to what is given.</param>
 /// <param name="Number">Given for all targets but <see cref="CompareTarget.Value"/>.</param>
 /// <param name="Value">Given for <see cref="CompareTarget.Value"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyCompare(
+internal sealed record KeyCompare(
     KeyRange Keys, CompareTarget Target, CompareResult Result, long Number = 0, ReadOnlyMemory<byte> Value = default);
 
 /// <summary>What is compared; numbered as on etcd's wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CompareTarget
+internal enum CompareTarget
 {
     Version = 0,
     CreateRevision = 1,
@@ -117,8 +107,7 @@ public enum CompareTarget
 }
 
 /// <summary>How the key's side must stand to the given one; numbered as on etcd's wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CompareResult
+internal enum CompareResult
 {
     Equal = 0,
     Greater = 1,
@@ -127,8 +116,7 @@ public enum CompareResult
 }
 
 /// <summary>By what a read is sorted; numbered as on etcd's wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SortTarget
+internal enum SortTarget
 {
     Key = 0,
     Version = 1,
@@ -138,8 +126,7 @@ public enum SortTarget
 }
 
 /// <summary>Which way a read is sorted; numbered as on etcd's wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SortOrder
+internal enum SortOrder
 {
     /// <summary>Ascending, as any other target than the key needs an order.</summary>
     None = 0,

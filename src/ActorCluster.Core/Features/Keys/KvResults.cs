@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Kv;
 
 /// <summary>What operations on keys give.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record KvResult : OperationResult
+internal abstract record KvResult : OperationResult
 {
     private protected KvResult()
     {
@@ -12,20 +9,17 @@ public abstract record KvResult : OperationResult
 }
 
 /// <param name="Previous">The version before, if it was asked for and there was one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PutResult(KeyValue? Previous) : KvResult
+internal sealed record PutResult(KeyValue? Previous) : KvResult
 {
     internal static readonly PutResult Plain = new((KeyValue?)null);
 }
 
 /// <param name="Deleted">How many keys are gone.</param>
 /// <param name="Previous">They, if they were asked for, in order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteRangeResult(long Deleted, IReadOnlyList<KeyValue> Previous) : KvResult;
+internal sealed record DeleteRangeResult(long Deleted, IReadOnlyList<KeyValue> Previous) : KvResult;
 
 /// <summary>Older versions are forgotten.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactResult : KvResult
+internal sealed record CompactResult : KvResult
 {
     internal static readonly CompactResult Instance = new();
 }
@@ -33,26 +27,20 @@ public sealed record CompactResult : KvResult
 /// <param name="KeyValues">The pairs, in the order asked for.</param>
 /// <param name="More">There would be more without the limit.</param>
 /// <param name="Count">How many keys the range has, whatever the limit and the bounds on revisions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeResult(IReadOnlyList<KeyValue> KeyValues, bool More, long Count) : KvResult;
+internal sealed record RangeResult(IReadOnlyList<KeyValue> KeyValues, bool More, long Count) : KvResult;
 
 /// <param name="Succeeded">All comparisons held.</param>
 /// <param name="Results">One for each operation of the branch that was done.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TxnResult(bool Succeeded, IReadOnlyList<KvResult> Results) : KvResult;
+internal sealed record TxnResult(bool Succeeded, IReadOnlyList<KvResult> Results) : KvResult;
 
 /// <summary>Reads keys outside of any command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeQuery(ReadRange Read) : Query;
+internal sealed record RangeQuery(ReadRange Read) : Query;
 
 /// <summary>The answer to a <see cref="RangeQuery"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeQueryResult(RangeResult Range) : QueryResult;
+internal sealed record RangeQueryResult(RangeResult Range) : QueryResult;
 
 /// <summary>Asks for a transaction that only reads (<see cref="Txn.IsReadOnly"/>): it needs no place in the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TxnQuery(Txn Txn) : Query;
+internal sealed record TxnQuery(Txn Txn) : Query;
 
 /// <summary>The answer to a <see cref="TxnQuery"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TxnQueryResult(TxnResult Txn) : QueryResult;
+internal sealed record TxnQueryResult(TxnResult Txn) : QueryResult;

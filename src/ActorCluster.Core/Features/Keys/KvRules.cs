@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
 /// What can be said of operations without looking at the keys. The messages are those of etcd's wire, by which its clients know the
 /// error.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KvRules
+internal static class KvRules
 {
     /// <summary>The default of <see cref="Txn.MaxOperations"/>.</summary>
     public const int MaxTxnOperations = 128;

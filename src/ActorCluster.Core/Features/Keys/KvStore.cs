@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Keys;
 using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Keys.Reading;
@@ -12,8 +11,7 @@ namespace ActorCluster.Core.Kv;
 /// The multi-version key-value store, as etcd v3 means it. A command is prepared (every operation checked and every transaction decided
 /// on the state before it), then applied, then sealed: all that it wrote is one revision, and nothing that was prepared can fail.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KvStore
+internal sealed class KvStore
 {
     /// <summary>A slice of a compaction takes a few milliseconds.</summary>
     private const int CompactionSteps = 512;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Keys;
 
 namespace ActorCluster.Core.Kv;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Kv;
 /// When leases run out, by one node's monotonic clock. Every node counts from the moment at which it applied the grant or renewal. That
 /// is after the client asked for it, so no node's deadline is early, and no two clocks are ever compared.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseDeadlines
+internal sealed class LeaseDeadlines
 {
     /// <summary>A lease ends so long after its deadline: its client counts from the answer, which comes after the apply.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(200);

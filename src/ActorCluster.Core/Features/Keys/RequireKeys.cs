@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using ActorCluster.Core.Kv;
 
@@ -9,8 +8,7 @@ namespace ActorCluster.Core.Machine;
 /// <see cref="TxnResult"/> that has succeeded unless the command is such a repeat.
 /// </summary>
 /// <param name="Conditions">Compared with the state before the command.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequireKeys(IReadOnlyList<KeyCompare> Conditions) : Operation
+internal sealed record RequireKeys(IReadOnlyList<KeyCompare> Conditions) : Operation
 {
     private const int MaxKeyBytesShown = 200;
 

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
 /// A state of the whole key-value store: an empty store is at 1, and every command that changes keys makes the next one.
 /// In a request 0 stands for "the newest".
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Revision(long Value) : IComparable<Revision>
+internal readonly record struct Revision(long Value) : IComparable<Revision>
 {
     /// <summary>The newest, whichever that is.</summary>
     public static readonly Revision Newest = new(0);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Keys.Reading;
 
 namespace ActorCluster.Core.Kv;
@@ -6,8 +5,7 @@ namespace ActorCluster.Core.Kv;
 /// <summary>Where one watch stands in the changes of the store. It hands out each change once, in order, and revisions whole.</summary>
 /// <param name="keys">The watched keys.</param>
 /// <param name="from">The first revision.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class WatchCursor(KeyRange keys, Revision from)
+internal class WatchCursor(KeyRange keys, Revision from)
 {
     /// <summary>A read ends before the revision that would take it past this size. gRPC's clients refuse messages over 4 MiB.</summary>
     private const int MaxReadBytes = 1 << 20;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
@@ -10,8 +8,7 @@ namespace ActorCluster.Core.Sagas;
 /// ship fails after the pivot              → Stuck at ship; nothing is undone
 /// </code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FlowRules
+internal static class FlowRules
 {
     /// <summary>The actions, or the one compensation, that a saga is at; none before its first step and after its end.</summary>
     public static IReadOnlyList<OpenStep> OpenSteps(SagaState saga) => saga switch

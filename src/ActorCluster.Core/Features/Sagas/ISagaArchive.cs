@@ -1,18 +1,14 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>No longer used, because the store holds all sagas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISagaArchive
+internal interface ISagaArchive
 {
     /// <summary>Keeps a record for as long as the result is referenced.</summary>
     IArchivedSaga Add(ReadOnlySpan<byte> record);
 }
 
 /// <summary>A record in an <see cref="ISagaArchive"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IArchivedSaga
+internal interface IArchivedSaga
 {
     /// <summary>The bytes that were added.</summary>
     ReadOnlyMemory<byte> Read();

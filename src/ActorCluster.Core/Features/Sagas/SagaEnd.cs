@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
 /// Looks ahead to a saga's end. The event of the end is in the same entry as the last move, so it is written before that move is applied.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SagaEnd
+internal static class SagaEnd
 {
     /// <summary>
     /// The saga as a move will end it, apart from the move's time; null if the move does not end it. A saga that stays stuck, because

@@ -1,49 +1,39 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>Questions of read models about sagas. They change nothing that is replicated.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SagaFeedQuery : Query;
+internal abstract record SagaFeedQuery : Query;
 
 /// <summary>Asks for the <see cref="SagaHead"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaHeadQuery : SagaFeedQuery;
+internal sealed record SagaHeadQuery : SagaFeedQuery;
 
 /// <summary>No saga has changed after this entry of the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaHead(LogIndex Index) : QueryResult;
+internal sealed record SagaHead(LogIndex Index) : QueryResult;
 
 /// <summary>Asks for <see cref="SagaOutlines"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaOutlinesQuery : SagaFeedQuery;
+internal sealed record SagaOutlinesQuery : SagaFeedQuery;
 
 /// <summary>All sagas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaOutlines(IReadOnlyList<SagaOutline> Sagas) : QueryResult;
+internal sealed record SagaOutlines(IReadOnlyList<SagaOutline> Sagas) : QueryResult;
 
 /// <summary>The main fields of a saga.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaOutline(
+internal sealed record SagaOutline(
     string Id, string Definition, int Version, SagaStatus Status, string? Parent, long StartedUnixMs, long ChangedUnixMs);
 
 /// <summary>Asks for the next <see cref="SagaChanges"/> of a follower. Each change is handed out once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaChangesQuery(SagaFollower Follower, int MaxSagas) : SagaFeedQuery;
+internal sealed record SagaChangesQuery(SagaFollower Follower, int MaxSagas) : SagaFeedQuery;
 
 /// <summary>Sagas as they are now.</summary>
 /// <param name="Sagas">A deleted one is null. The stamp differs with each change.</param>
 /// <param name="Left">How many further sagas have changed.</param>
 /// <param name="IsLost">A snapshot has replaced the state that the follower followed: ask with a new follower.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaChanges(IReadOnlyList<(string Id, long Stamp, SagaState? Saga)> Sagas, int Left, bool IsLost) : QueryResult;
+internal sealed record SagaChanges(IReadOnlyList<(string Id, long Stamp, SagaState? Saga)> Sagas, int Left, bool IsLost) : QueryResult;
 
 /// <summary>Collects the ids of changed sagas, from its first <see cref="SagaChangesQuery"/> until it is closed.</summary>
 /// <param name="definition">Only sagas of this definition; null: all.</param>
 /// <param name="known">The stamps that its reader has, by id. The follower takes the dictionary over.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SagaFollower(string? definition, Dictionary<string, long> known)
+internal sealed class SagaFollower(string? definition, Dictionary<string, long> known)
 {
     private readonly HashSet<string> _noted = [];
     private readonly Queue<string> _changed = [];

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>What the rules must know of a definition that is more than a row of calls. It is fixed when the saga starts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaPlan
+internal sealed record SagaPlan
 {
     /// <summary>The definition's version, from 1.</summary>
     public int Version { get; init; } = 1;
@@ -42,12 +39,10 @@ public sealed record SagaPlan
 /// <param name="Topic">The event's topic; empty for a signal.</param>
 /// <param name="Name">The event's type, or the signal's name.</param>
 /// <param name="Key">The event's key.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaSubscription(int Step, string Topic, string Name, string Key);
+internal sealed record SagaSubscription(int Step, string Topic, string Name, string Key);
 
 /// <summary>What a saga or a step waits for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SagaWait
+internal enum SagaWait
 {
     /// <summary>Nothing but its next attempt.</summary>
     None,
@@ -80,17 +75,14 @@ public enum SagaWait
 /// <param name="DueUnixMs">When the attempt is due (0: at once), or when the wait ends (0: never).</param>
 /// <param name="Wait">What it waits for.</param>
 /// <param name="Compensating">It is the step's compensation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenStep(int Step, int Attempt, long DueUnixMs = 0, SagaWait Wait = SagaWait.None, bool Compensating = false);
+internal sealed record OpenStep(int Step, int Attempt, long DueUnixMs = 0, SagaWait Wait = SagaWait.None, bool Compensating = false);
 
 /// <summary>The data of the signal or the event that a step has received.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaMessage(int Step, ReadOnlyMemory<byte> Data);
+internal sealed record SagaMessage(int Step, ReadOnlyMemory<byte> Data);
 
 /// <summary>The further state of a saga that has a plan.</summary>
 /// <param name="Plan">The plan.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaFlow(SagaPlan Plan)
+internal sealed record SagaFlow(SagaPlan Plan)
 {
     /// <summary>What holds back the first step: <see cref="SagaWait.Start"/>, <see cref="SagaWait.Limit"/> or nothing.</summary>
     public SagaWait Gate { get; init; }

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>Operations on sagas.</summary>
 /// <param name="Id">The saga.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SagaOperation(string Id) : Operation;
+internal abstract record SagaOperation(string Id) : Operation;
 
 /// <summary>
 /// Starts a saga. The same again, with the same content, is answered the same; the same id with other content is a conflict.
@@ -16,8 +13,7 @@ public abstract record SagaOperation(string Id) : Operation;
 /// <param name="Input">JSON.</param>
 /// <param name="Steps">The names of the steps, in order, each once.</param>
 /// <param name="MustBeNew">Even the same again is a conflict: for a command that does more than start the saga.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StartSaga(
+internal sealed record StartSaga(
     string Id,
     string Definition,
     ReadOnlyMemory<byte> DefinitionJson,
@@ -42,8 +38,7 @@ public sealed record StartSaga(
 /// <param name="Attempt">Which attempt at it, from 1.</param>
 /// <param name="Compensating">It was the step's compensation.</param>
 /// <param name="Outcome">How it ended.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdvanceSaga(string Id, int Step, int Attempt, bool Compensating, StepOutcome Outcome) : SagaOperation(Id)
+internal sealed record AdvanceSaga(string Id, int Step, int Attempt, bool Compensating, StepOutcome Outcome) : SagaOperation(Id)
 {
     /// <summary>The length of the history on which the move was decided; any other length is a conflict. Null: any.</summary>
     public int? Seen { get; init; }
@@ -59,18 +54,15 @@ public sealed record AdvanceSaga(string Id, int Step, int Attempt, bool Compensa
 /// <param name="Id">The saga.</param>
 /// <param name="Name">The signal's name.</param>
 /// <param name="Data">JSON, or empty: the step's output.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignalSaga(string Id, string Name, ReadOnlyMemory<byte> Data) : SagaOperation(Id);
+internal sealed record SignalSaga(string Id, string Name, ReadOnlyMemory<byte> Data) : SagaOperation(Id);
 
 /// <summary>Deletes a completed or compensated saga with its ended children. Its id is free again.</summary>
 /// <param name="Id">The saga.</param>
 /// <param name="EndedBeforeUnixMs">A saga that ended at this time or later is a conflict; 0: any.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteSaga(string Id, long EndedBeforeUnixMs = 0) : SagaOperation(Id);
+internal sealed record DeleteSaga(string Id, long EndedBeforeUnixMs = 0) : SagaOperation(Id);
 
 /// <summary>How an attempt ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record StepOutcome
+internal abstract record StepOutcome
 {
     private StepOutcome()
     {
@@ -139,8 +131,7 @@ public abstract record StepOutcome
 }
 
 /// <summary>What operations on sagas give.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SagaResult : OperationResult
+internal abstract record SagaResult : OperationResult
 {
     private protected SagaResult()
     {
@@ -148,12 +139,10 @@ public abstract record SagaResult : OperationResult
 }
 
 /// <summary>The saga is there.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaStarted(string Id) : SagaResult;
+internal sealed record SagaStarted(string Id) : SagaResult;
 
 /// <summary>The saga moved on.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult
+internal sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult
 {
     /// <summary>The saga after the operation, if the state machine made this result. Equality ignores it.</summary>
     public SagaState? Saga { get; init; }
@@ -164,16 +153,14 @@ public sealed record SagaAdvanced(string Id, SagaStatus Status) : SagaResult
 }
 
 /// <summary>Asks for one saga; <see cref="RejectionReason.NotFound"/> where there is none.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaQuery(string Id) : Query
+internal sealed record SagaQuery(string Id) : Query
 {
     /// <summary>Asks for its child sagas too.</summary>
     public bool WithChildren { get; init; }
 }
 
 /// <summary>The answer to a <see cref="SagaQuery"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaQueryResult(SagaState Saga) : QueryResult
+internal sealed record SagaQueryResult(SagaState Saga) : QueryResult
 {
     /// <summary>Its child sagas, if they were asked for.</summary>
     public IReadOnlyList<SagaState> Children { get; init; } = [];
@@ -182,8 +169,7 @@ public sealed record SagaQueryResult(SagaState Saga) : QueryResult
 /// <summary>Asks for sagas.</summary>
 /// <param name="Status">Only those; null: all.</param>
 /// <param name="Limit">At most so many; at least 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
+internal sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
 {
     /// <summary>Those that were started last come first; otherwise they are ordered by id.</summary>
     public bool IsNewestFirst { get; init; }
@@ -223,8 +209,7 @@ public sealed record SagasQuery(SagaStatus? Status, int Limit) : Query
 }
 
 /// <param name="Sagas">In the order that was asked for.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagasQueryResult(IReadOnlyList<SagaState> Sagas) : QueryResult
+internal sealed record SagasQueryResult(IReadOnlyList<SagaState> Sagas) : QueryResult
 {
     /// <summary>With the newest first: where the next page begins, even if sagas are deleted meanwhile. Null at the end.</summary>
     public string? Next { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace ActorCluster.Core.Sagas;
 /// pay's compensation was put off                 → Compensating at reserve, then Stuck at pay
 /// </code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SagaRules
+internal static class SagaRules
 {
     /// <summary>The answer to a move that <see cref="AdvanceSaga.NeedsTxn"/> if the comparisons do not hold.</summary>
     internal static readonly Rejection TxnFailed = new(RejectionReason.Invalid, "a condition on the keys does not hold");
@@ -183,8 +180,7 @@ public static class SagaRules
 }
 
 /// <summary>What a saga needs next.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record NextMove
+internal abstract record NextMove
 {
     private NextMove()
     {

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>Where a saga stands.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SagaStatus
+internal enum SagaStatus
 {
     /// <summary>Its actions are being done.</summary>
     Running,
@@ -36,8 +33,7 @@ public enum SagaStatus
 /// <param name="History">What happened, in order.</param>
 /// <param name="StartedUnixMs">When it was started.</param>
 /// <param name="ChangedUnixMs">When it last moved.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaState(
+internal sealed record SagaState(
     string Id,
     string Definition,
     ReadOnlyMemory<byte> DefinitionJson,
@@ -83,5 +79,4 @@ public sealed record SagaState(
 /// The page on sagas explains "due", "admitted", "waiting", "received", "missed", "canceled", "stopped", "stuck", "overtaken" and "mended".
 /// </param>
 /// <param name="Error">What went wrong, or what could not be kept of an output; empty where nothing did.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaHistoryEntry(long AtUnixMs, int Step, int Attempt, bool Compensating, string Outcome, string Error);
+internal sealed record SagaHistoryEntry(long AtUnixMs, int Step, int Attempt, bool Compensating, string Outcome, string Error);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Raft;
@@ -8,8 +7,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>All sagas, and what one saga's move means for others: its parent hears of its end, and a queued one takes its place.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SagaStore
+internal sealed class SagaStore
 {
     private readonly IStore _store;
     private readonly SagaTable _table;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
@@ -8,8 +7,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="SendAfterPersist">
 /// To the sender, once this and everything before it is on disk: all of it promises or shows what must be there.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AcceptorOutput(IReadOnlyList<PaxosEvent> Persist, IReadOnlyList<ProposerMessage> SendAfterPersist);
+internal readonly record struct AcceptorOutput(IReadOnlyList<PaxosEvent> Persist, IReadOnlyList<ProposerMessage> SendAfterPersist);
 
 /// <summary>
 /// The acceptor's side of CASPaxos (Rystsov 2018, "CASPaxos: Replicated State Machines without logs"): for each register a promise and what
@@ -21,8 +19,7 @@ public readonly record struct AcceptorOutput(IReadOnlyList<PaxosEvent> Persist, 
 /// <item>An acceptor never goes back to an earlier era.</item>
 /// </list>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Acceptor
+internal sealed class Acceptor
 {
     /// <summary>So many names are listed in one message.</summary>
     public const int MaxListed = 256;

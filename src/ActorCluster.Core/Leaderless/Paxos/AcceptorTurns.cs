@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What an acceptor asks for in answer to one message.</summary>
 /// <param name="To">The proposer that the replies go to.</param>
 /// <param name="Output">What to write and to send.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
+internal readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
 
 /// <summary>
 /// Lets proposers that contend for a register take turns. Without it, each one's phase 1 would undo the phase 1 of another. Once the
@@ -15,8 +12,7 @@ public readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
 /// </summary>
 /// <param name="acceptor">Takes the messages.</param>
 /// <param name="patienceTicks">So long a promised ballot keeps others waiting.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor, int patienceTicks)
+internal sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor, int patienceTicks)
 {
     private readonly Dictionary<string, Reservation> _reservations = new(StringComparer.Ordinal);
 

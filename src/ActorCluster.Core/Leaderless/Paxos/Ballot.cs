@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="Round">Above every round that the proposer has heard of.</param>
 /// <param name="Proposer">The node that proposes.</param>
 /// <param name="Start">Drawn for each start of that node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Ballot(long Round, NodeId Proposer, ulong Start) : IComparable<Ballot>
+internal readonly record struct Ballot(long Round, NodeId Proposer, ulong Start) : IComparable<Ballot>
 {
     /// <summary>Below every proposal.</summary>
     public static readonly Ballot Zero = new(0, new NodeId(""), 0);

@@ -1,17 +1,14 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>A member whose acceptor counts. The id tells it from an earlier member of its name, whose promises it does not know.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Voter(NodeId Name, ulong Id);
+internal readonly record struct Voter(NodeId Name, ulong Id);
 
 /// <summary>The time in which one configuration of the log counts for registers.</summary>
 /// <param name="Index">Where the configuration stands in the log, or any later index at which it still holds.</param>
 /// <param name="Voters">Its voters, in the order of their names.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Era(LogIndex Index, IReadOnlyList<Voter> Voters)
+internal sealed record Era(LogIndex Index, IReadOnlyList<Voter> Voters)
 {
     /// <summary>The era of a configuration that is committed and not joint.</summary>
     public static Era Of(LogIndex index, Configuration configuration) =>
@@ -88,8 +85,7 @@ public sealed record Era(LogIndex Index, IReadOnlyList<Voter> Voters)
 /// </summary>
 /// <param name="Settled">No register stands in an earlier era than this one; zero where that is not known.</param>
 /// <param name="All">In the order of their indexes; the settled one first, where there is one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Eras(LogIndex Settled, IReadOnlyList<Era> All)
+internal sealed record Eras(LogIndex Settled, IReadOnlyList<Era> All)
 {
     /// <summary>Of a member that has never heard of a register.</summary>
     public static readonly Eras None = new(LogIndex.Zero, []);

@@ -1,24 +1,19 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What proposers and acceptors say to each other.</summary>
 /// <param name="Era">The index of the configuration that the sender counts by. An acceptor in another era takes no proposal.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PaxosMessage(LogIndex Era);
+internal abstract record PaxosMessage(LogIndex Era);
 
 /// <summary>To an acceptor.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record AcceptorMessage(LogIndex Era) : PaxosMessage(Era);
+internal abstract record AcceptorMessage(LogIndex Era) : PaxosMessage(Era);
 
 /// <summary>To a proposer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ProposerMessage(LogIndex Era) : PaxosMessage(Era);
+internal abstract record ProposerMessage(LogIndex Era) : PaxosMessage(Era);
 
 /// <summary>Phase 1a: promise to take nothing below the ballot for this register, and say what was accepted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Prepare(LogIndex Era, string Key, Ballot Ballot) : AcceptorMessage(Era);
+internal sealed record Prepare(LogIndex Era, string Key, Ballot Ballot) : AcceptorMessage(Era);
 
 /// <summary>Phase 1b.</summary>
 /// <param name="Era">As there.</param>
@@ -27,8 +22,7 @@ public sealed record Prepare(LogIndex Era, string Key, Ballot Ballot) : Acceptor
 /// <param name="Last">What was accepted last; null for nothing.</param>
 /// <param name="Floor">What is left of the registers that the acceptor has forgotten.</param>
 /// <param name="IsSettled">Earlier eras count no more.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Promise(LogIndex Era, string Key, Ballot Ballot, AcceptedState? Last, Floor Floor, bool IsSettled)
+internal sealed record Promise(LogIndex Era, string Key, Ballot Ballot, AcceptedState? Last, Floor Floor, bool IsSettled)
     : ProposerMessage(Era);
 
 /// <summary>Phase 2a.</summary>
@@ -39,51 +33,42 @@ public sealed record Promise(LogIndex Era, string Key, Ballot Ballot, AcceptedSt
 /// <param name="Next">
 /// Once that is accepted promise this one too, so that the sender's next proposal needs no phase 1; zero for none.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Accept(LogIndex Era, string Key, Ballot Ballot, RegisterState State, Ballot Next) : AcceptorMessage(Era);
+internal sealed record Accept(LogIndex Era, string Key, Ballot Ballot, RegisterState State, Ballot Next) : AcceptorMessage(Era);
 
 /// <summary>Phase 2b.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Accepted(LogIndex Era, string Key, Ballot Ballot) : ProposerMessage(Era);
+internal sealed record Accepted(LogIndex Era, string Key, Ballot Ballot) : ProposerMessage(Era);
 
 /// <summary>A higher ballot than this one is promised.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Refused(LogIndex Era, string Key, Ballot Ballot, Ballot Promised) : ProposerMessage(Era);
+internal sealed record Refused(LogIndex Era, string Key, Ballot Ballot, Ballot Promised) : ProposerMessage(Era);
 
 /// <summary>Say what was accepted, and promise nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadState(LogIndex Era, string Key, long ReadId) : AcceptorMessage(Era);
+internal sealed record ReadState(LogIndex Era, string Key, long ReadId) : AcceptorMessage(Era);
 
 /// <summary>The answer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateRead(LogIndex Era, string Key, long ReadId, AcceptedState? Last) : ProposerMessage(Era);
+internal sealed record StateRead(LogIndex Era, string Key, long ReadId, AcceptedState? Last) : ProposerMessage(Era);
 
 /// <summary>
 /// Nothing more comes with this ballot. If the acceptor has accepted a deletion with it, all voters have: forget the register, unless
 /// something newer was accepted. Otherwise nothing was proposed with it, and no other proposer needs to wait.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Forget(LogIndex Era, string Key, Ballot Ballot) : AcceptorMessage(Era);
+internal sealed record Forget(LogIndex Era, string Key, Ballot Ballot) : AcceptorMessage(Era);
 
 /// <summary>Enter the last of these eras, if it is later than your own. Without any it only asks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Enter(Eras Eras) : AcceptorMessage(Eras.Index)
+internal sealed record Enter(Eras Eras) : AcceptorMessage(Eras.Index)
 {
     /// <summary>At least that of the voter which has said that earlier eras count no more.</summary>
     internal Floor Floor { get; init; } = Floor.None;
 }
 
 /// <summary>The eras that an acceptor knows; it is in the last. Also the answer to a message of another era.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Entered(Eras Eras) : ProposerMessage(Eras.Index)
+internal sealed record Entered(Eras Eras) : ProposerMessage(Eras.Index)
 {
     /// <summary>The acceptor's own.</summary>
     internal Floor Floor { get; init; } = Floor.None;
 }
 
 /// <summary>Name the registers that you know, in the order of their names, after this one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListKeys(LogIndex Era, string After) : AcceptorMessage(Era);
+internal sealed record ListKeys(LogIndex Era, string After) : AcceptorMessage(Era);
 
 /// <summary>Some of them.</summary>
 /// <param name="Era">As there.</param>
@@ -91,20 +76,16 @@ public sealed record ListKeys(LogIndex Era, string After) : AcceptorMessage(Era)
 /// <param name="Keys">The next ones.</param>
 /// <param name="IsLast">There are no more.</param>
 /// <param name="Floor">What is left of those that were forgotten.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeysListed(LogIndex Era, string After, IReadOnlyList<string> Keys, bool IsLast, Floor Floor) : ProposerMessage(Era);
+internal sealed record KeysListed(LogIndex Era, string After, IReadOnlyList<string> Keys, bool IsLast, Floor Floor) : ProposerMessage(Era);
 
 /// <summary>Every register is accepted in this era: earlier ones count no more.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Settle(LogIndex Era, Floor Floor) : AcceptorMessage(Era);
+internal sealed record Settle(LogIndex Era, Floor Floor) : AcceptorMessage(Era);
 
 /// <summary>A message on its way to a voter's acceptor, and to no other member that has come to bear its name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PaxosEnvelope(Voter To, AcceptorMessage Message);
+internal readonly record struct PaxosEnvelope(Voter To, AcceptorMessage Message);
 
 /// <summary>One event of an acceptor's journal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PaxosEvent
+internal abstract record PaxosEvent
 {
     private PaxosEvent()
     {

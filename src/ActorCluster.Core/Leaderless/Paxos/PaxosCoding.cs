@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Records;
 
@@ -8,8 +7,7 @@ namespace ActorCluster.Core.Paxos;
 /// How messages and journal events of registers look in bytes: a number for the kind, then the fields in their order. What a later version
 /// says more stands at the end.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PaxosCoding
+internal static class PaxosCoding
 {
     private enum Kind : byte
     {

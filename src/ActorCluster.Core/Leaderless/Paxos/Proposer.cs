@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
@@ -12,8 +11,7 @@ namespace ActorCluster.Core.Paxos;
 /// proposer's last write. So an operation is never done twice, and its result is unknown only if no majority answers in time.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Proposer
+internal sealed class Proposer
 {
     private readonly List<RegisterResult> _results = [];
     private readonly ProposerOutbox _outbox;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>Everything that can happen to a proposer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ProposerInput
+internal abstract record ProposerInput
 {
     private ProposerInput()
     {
@@ -42,8 +39,7 @@ public abstract record ProposerInput
 }
 
 /// <summary>What a proposer asks for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposerOutput(IReadOnlyList<PaxosEnvelope> Send, IReadOnlyList<RegisterResult> Results);
+internal readonly record struct ProposerOutput(IReadOnlyList<PaxosEnvelope> Send, IReadOnlyList<RegisterResult> Results);
 
 /// <summary>The measures, in ticks.</summary>
 /// <param name="TimeoutTicks">An operation without a result after so long is told so.</param>
@@ -56,5 +52,5 @@ public readonly record struct ProposerOutput(IReadOnlyList<PaxosEnvelope> Send, 
 /// </param>
 /// <param name="SweepTicks">Whether deletions can be forgotten is looked at so often.</param>
 /// <param name="MaxHeld">For so many registers at most the next proposal's phase 1 is kept.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PaxosOptions(int TimeoutTicks, int ResendTicks, int MaxPauseTicks, int KeepDeletedTicks, int SweepTicks, int MaxHeld);
+internal sealed record PaxosOptions(
+    int TimeoutTicks, int ResendTicks, int MaxPauseTicks, int KeepDeletedTicks, int SweepTicks, int MaxHeld);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What a register holds.</summary>
@@ -12,8 +10,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="Forgotten">
 /// When the register began, deletions up to this ballot had been forgotten: of earlier writes nothing is known. Zero for none.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IReadOnlyList<Ballot> Writers, Ballot Forgotten)
+internal sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IReadOnlyList<Ballot> Writers, Ballot Forgotten)
 {
     /// <summary>So many writers are remembered.</summary>
     public const int MaxWriters = 16;
@@ -35,15 +32,13 @@ public sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IRe
 }
 
 /// <summary>What an acceptor has accepted last for a register.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcceptedState(Ballot Ballot, RegisterState State);
+internal sealed record AcceptedState(Ballot Ballot, RegisterState State);
 
 /// <summary>
 /// What is left of all registers that an acceptor has forgotten: it takes no ballot up to this one for a register that it does not know,
 /// and no forgotten register had a higher version. So a late message cannot bring a deleted register back.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Floor(Ballot Ballot, long Version)
+internal sealed record Floor(Ballot Ballot, long Version)
 {
     public static readonly Floor None = new(Ballot.Zero, 0);
 
@@ -57,13 +52,11 @@ public sealed record Floor(Ballot Ballot, long Version)
 /// <param name="Kind">What for.</param>
 /// <param name="Data">What to write.</param>
 /// <param name="Expected">It is written only if the register has this version, 0: if it does not exist; null: in any case.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterOperation(
+internal sealed record RegisterOperation(
     long Id, string Key, RegisterOperationKind Kind, ReadOnlyMemory<byte> Data = default, long? Expected = null);
 
 /// <summary>What a register is asked for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RegisterOperationKind
+internal enum RegisterOperationKind
 {
     Get,
     Set,
@@ -74,8 +67,7 @@ public enum RegisterOperationKind
 }
 
 /// <summary>How an operation ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RegisterOutcome
+internal enum RegisterOutcome
 {
     /// <summary>It found what it expected, and has written where it was to write.</summary>
     Done,
@@ -98,8 +90,7 @@ public enum RegisterOutcome
 /// <param name="Ballot">The proposal that this rests on; zero where nobody has ever written it.</param>
 /// <param name="Accepted">So many voters have accepted that or, of a register that does not exist, have said so…</param>
 /// <param name="Voters">…of so many.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterResult(
+internal sealed record RegisterResult(
     long Id, RegisterOutcome Outcome, RegisterState Found, RegisterState State, Ballot Ballot, int Accepted, int Voters)
 {
     /// <summary>One that no majority has answered.</summary>

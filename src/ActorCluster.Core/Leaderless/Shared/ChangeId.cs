@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Shared;
 
 /// <summary>
 /// One node's data folder. A node with a new folder is another replica, so that nothing is counted twice or taken for something older.
 /// </summary>
 /// <param name="Value">Random.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
+internal readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
 {
     /// <inheritdoc />
     public int CompareTo(ReplicaId other) => Value.CompareTo(other.Value);
@@ -19,8 +16,7 @@ public readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
 /// </summary>
 /// <param name="Start">Counts the starts of the replica.</param>
 /// <param name="Number">Counts the changes since then.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ChangeId(long Start, long Number) : IComparable<ChangeId>
+internal readonly record struct ChangeId(long Start, long Number) : IComparable<ChangeId>
 {
     /// <summary>The change after this one.</summary>
     /// <param name="start">The replica's current start.</param>
@@ -33,5 +29,4 @@ public readonly record struct ChangeId(long Start, long Number) : IComparable<Ch
 /// <summary>Who makes a change.</summary>
 /// <param name="Replica">The node's data.</param>
 /// <param name="Start">The current start of that node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Writer(ReplicaId Replica, long Start);
+internal readonly record struct Writer(ReplicaId Replica, long Start);

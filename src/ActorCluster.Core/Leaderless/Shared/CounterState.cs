@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorCluster.Core.Shared;
 
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Shared;
 /// A counter: each replica has a total of its own, which it alone changes, and the value is their sum. Of two totals of one replica the
 /// later one counts. For example, a has added 3 and b has taken 1: the value is 2 wherever both are known, however often they were heard.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CounterState : SharedState
+internal sealed class CounterState : SharedState
 {
     /// <summary>The largest value, and the largest change: whole numbers up to here are exact in JSON, too.</summary>
     public const long MaxValue = (1L << 53) - 1;

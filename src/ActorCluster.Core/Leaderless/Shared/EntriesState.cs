@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Shared;
@@ -13,8 +12,7 @@ namespace ActorCluster.Core.Shared;
 /// For example, a and b both know x. If a removes x while b sets it again, x stays: a has not seen b's new change.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EntriesState : SharedState
+internal sealed class EntriesState : SharedState
 {
     /// <summary>No entries.</summary>
     public static readonly EntriesState Empty = new(

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Shared;
 
 /// <summary>
 /// The state of one counter, flag, set or map. Every node changes its own copy, and copies are merged: in any order and any number of
 /// times, with the same result. Immutable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class SharedState : IEquatable<SharedState>
+internal abstract class SharedState : IEquatable<SharedState>
 {
     /// <summary>Both states together.</summary>
     /// <exception cref="ArgumentException">The other one is of another kind.</exception>
@@ -58,8 +55,7 @@ public abstract class SharedState : IEquatable<SharedState>
 }
 
 /// <summary>A flag that was enabled. It stays so; a flag that was not has no state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FlagState : SharedState
+internal sealed class FlagState : SharedState
 {
     internal const byte Kind = 2;
 

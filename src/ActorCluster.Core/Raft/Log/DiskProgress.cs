@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace ActorCluster.Core.Raft;
 /// change it: a step with <see cref="Output.Persist"/> issues a write, and <see cref="Input.Persisted"/> confirms one.
 /// </summary>
 /// <param name="recovered">The last entry of the log that was read from the disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DiskProgress(EntryId recovered)
+internal sealed class DiskProgress(EntryId recovered)
 {
     private readonly Queue<EntryId> _pending = [];
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
 /// <summary>The type of an entry's payload.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>A command for the state machine, opaque to the rules.</summary>
     Command = 0,
@@ -21,8 +19,7 @@ public enum EntryKind : byte
 /// <param name="Id">The entry's term and index.</param>
 /// <param name="Kind">The type of the payload.</param>
 /// <param name="Payload">The bytes of the client's command. They are never modified, so they can be shared.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Entry(EntryId Id, EntryKind Kind, ReadOnlyMemory<byte> Payload)
+internal sealed record Entry(EntryId Id, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>The fixed part of an entry's <see cref="Weight"/>, in bytes.</summary>
     public const int Overhead = 128;
@@ -36,15 +33,13 @@ public sealed record Entry(EntryId Id, EntryKind Kind, ReadOnlyMemory<byte> Payl
 }
 
 /// <summary>The state that a member must persist besides its log (§5.1, figure 2): its current term and its vote in that term.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HardState(Term Term, NodeId? VotedFor)
+internal sealed record HardState(Term Term, NodeId? VotedFor)
 {
     public static readonly HardState Initial = new(Term.Zero, null);
 }
 
 /// <summary>One event in a member's journal. Replaying all events in order gives the member's persisted state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record JournalEvent
+internal abstract record JournalEvent
 {
     private JournalEvent()
     {

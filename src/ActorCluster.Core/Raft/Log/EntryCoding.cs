@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Encodes entries for both the network and the disk. Values that follow from the previous entry are omitted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EntryCoding
+internal static class EntryCoding
 {
     /// <summary>Writes an entry's term and index.</summary>
     public static void Write(ref CompactWriter writer, EntryId id)

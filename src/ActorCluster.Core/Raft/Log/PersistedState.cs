@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Roles;
 
 namespace ActorCluster.Core.Raft;
@@ -8,8 +7,7 @@ namespace ActorCluster.Core.Raft;
 /// were deleted after a compaction, the fold starts in the middle. It is complete again once it reaches the
 /// <see cref="JournalEvent.Compacted"/> event that allowed the deletion.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PersistedState
+internal sealed class PersistedState
 {
     /// <summary>
     /// Whether the journal holds more than the member's starts, meaning that the member has bootstrapped or joined a cluster.

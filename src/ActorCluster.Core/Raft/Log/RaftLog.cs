@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using static ActorCluster.Core.Raft.JournalEvent;
 
 namespace ActorCluster.Core.Raft;
@@ -8,8 +7,7 @@ namespace ActorCluster.Core.Raft;
 /// Indexes start at 1; index 0 is <see cref="EntryId.Zero"/>. The log starts after its <see cref="Base"/>. Of the entries at and below the
 /// base, only the base's term and index are known. The log is not thread-safe; its entries are immutable and may be shared.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftLog
+internal sealed class RaftLog
 {
     private readonly List<Entry> _entries = [];
     private readonly List<(LogIndex Index, Configuration Configuration)> _configurations = [];

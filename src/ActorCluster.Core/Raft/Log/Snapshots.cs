@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Identifies a snapshot by its last included entry. Two snapshots with the same ID hold the same state (§7).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotId(EntryId Last)
+internal readonly record struct SnapshotId(EntryId Last)
 {
     public override string ToString() => $"snapshot through {Last}";
 }
@@ -16,8 +13,7 @@ public readonly record struct SnapshotId(EntryId Last)
 /// </param>
 /// <param name="Size">The file's length in bytes; at least one.</param>
 /// <param name="Checksum">CRC-32C of the whole file.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, uint Checksum)
+internal sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, uint Checksum)
 {
     /// <summary>So many offsets of a transfer address the store's rows. The receiver skips nearly all of them.</summary>
     internal const long RowOffsets = 1L << 52;
@@ -47,8 +43,7 @@ public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, ui
 /// The chunk's offset in the file. It directly follows the previous chunk, unless the shell has skipped some bytes.
 /// </param>
 /// <param name="Data">The bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreChunk(SnapshotInfo Snapshot, long Offset, ReadOnlyMemory<byte> Data)
+internal sealed record StoreChunk(SnapshotInfo Snapshot, long Offset, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Whether this chunk completes the file.</summary>
     public bool IsLast => Offset + Data.Length == Snapshot.EndOffset;

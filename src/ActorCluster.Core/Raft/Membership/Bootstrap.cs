@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Creates the first journal events and the ID of a new cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Bootstrap
+internal static class Bootstrap
 {
     /// <summary>
     /// The bootstrap events, which are identical in every initial member's journal. The configuration is entry 1 of term 1, as if a leader

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Encodes a bootstrap message as a number for its kind, followed by its fields in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BootstrapCoding
+internal static class BootstrapCoding
 {
     private enum Kind : byte
     {

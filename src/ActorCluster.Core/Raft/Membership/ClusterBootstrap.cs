@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>A message that members exchange while one of them has no cluster yet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record BootstrapMessage
+internal abstract record BootstrapMessage
 {
     private BootstrapMessage()
     {
@@ -31,8 +28,7 @@ public abstract record BootstrapMessage
 }
 
 /// <summary>The state of a bootstrap.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record BootstrapOutcome
+internal abstract record BootstrapOutcome
 {
     private BootstrapOutcome()
     {
@@ -76,8 +72,7 @@ public abstract record BootstrapOutcome
 /// <param name="cluster">The cluster's name.</param>
 /// <param name="self">This member, with its addresses and data ID.</param>
 /// <param name="founders">The initial members that the settings list, including this one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyList<NodeId> founders)
+internal sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnlyList<NodeId> founders)
 {
     private readonly SortedDictionary<NodeId, MemberInfo> _greeted = new() { [self.Name] = self };
     private readonly SortedDictionary<NodeId, string> _otherBackups = [];

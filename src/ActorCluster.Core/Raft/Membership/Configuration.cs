@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Membership;
 
 namespace ActorCluster.Core.Raft;
@@ -11,8 +10,7 @@ namespace ActorCluster.Core.Raft;
 /// not, because b and c could form a separate majority of the old voters. Learners receive the whole log but never count toward a quorum.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Configuration
+internal sealed class Configuration
 {
     /// <summary>A leader adds no member beyond this many, voters and learners together.</summary>
     public static readonly int MaxMembers = 50;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>A membership change that is requested from the leader (§6).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ConfigurationChange
+internal abstract record ConfigurationChange
 {
     private ConfigurationChange()
     {
@@ -51,8 +48,7 @@ public abstract record ConfigurationChange
 }
 
 /// <summary>Why a membership change was refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ChangeRefusal
+internal enum ChangeRefusal
 {
     /// <summary>Another change is still in progress.</summary>
     AnotherUnderWay,
@@ -89,8 +85,7 @@ public enum ChangeRefusal
 }
 
 /// <summary>The result of a membership change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ChangeOutcome
+internal enum ChangeOutcome
 {
     /// <summary>The change is committed and complete.</summary>
     Done,
@@ -112,5 +107,4 @@ public enum ChangeOutcome
 /// <param name="Outcome">How the change ended.</param>
 /// <param name="Refusal">The reason, if the change was refused.</param>
 /// <param name="Text">The reason as a human-readable message, if the change was refused; otherwise empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeDecision(long RequestId, ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text);
+internal sealed record ChangeDecision(long RequestId, ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text);

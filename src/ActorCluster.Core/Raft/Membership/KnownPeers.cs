@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>How to handle a message, based on its sender's identity.</summary>
@@ -36,8 +34,7 @@ internal enum IdentityVerdict
 /// counted entries that the copy lacks, and must still be in the same term.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KnownPeers
+internal sealed class KnownPeers
 {
     /// <summary>
     /// How many of its latest starts a member can list. A peer that last saw an earlier start accepts the member without checking the

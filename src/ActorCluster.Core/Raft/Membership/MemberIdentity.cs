@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>One start of a member on its data.</summary>
@@ -7,8 +5,7 @@ namespace ActorCluster.Core.Raft;
 /// <param name="Nonce">
 /// A random number chosen at this start. It distinguishes the data from a copy that has been started equally often.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Boot(long Count, ulong Nonce)
+internal readonly record struct Boot(long Count, ulong Nonce)
 {
     public override string ToString() => $"start {Count} ({Nonce:x16})";
 }
@@ -21,8 +18,7 @@ public readonly record struct Boot(long Count, ulong Nonce)
 /// <param name="DataId">The data ID: chosen at random when the journal was empty, and never changed.</param>
 /// <param name="Boot">The member's latest start.</param>
 /// <param name="Before">The nonce of the previous start; 0 if the latest start is the first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberIdentity(ulong ClusterId, ulong MemberId, Guid DataId, Boot Boot, ulong Before = 0)
+internal readonly record struct MemberIdentity(ulong ClusterId, ulong MemberId, Guid DataId, Boot Boot, ulong Before = 0)
 {
     /// <summary>Whether the identity is known, that is, whether it has a data ID.</summary>
     public bool IsKnown => DataId != Guid.Empty;
@@ -31,8 +27,7 @@ public readonly record struct MemberIdentity(ulong ClusterId, ulong MemberId, Gu
 }
 
 /// <summary>Why a member's messages are refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalReason : byte
+internal enum RefusalReason : byte
 {
     /// <summary>The member's data belongs to another cluster.</summary>
     OtherCluster = 1,
@@ -53,5 +48,4 @@ public enum RefusalReason : byte
 /// <param name="Reason">What is wrong with the data.</param>
 /// <param name="By">The member that found the problem; the refused member itself if its own log shows the problem.</param>
 /// <param name="Known">The identity that the member was expected to have, as far as it is known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Refusal(RefusalReason Reason, NodeId By, MemberIdentity Known);
+internal sealed record Refusal(RefusalReason Reason, NodeId By, MemberIdentity Known);

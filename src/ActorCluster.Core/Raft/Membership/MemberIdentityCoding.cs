@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace ActorCluster.Core.Raft;
 
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Raft;
 /// The binary encoding of a member identity. Random and hashed values are written at full width, big-endian. The start count is written as
 /// a variable-length number.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MemberIdentityCoding
+internal static class MemberIdentityCoding
 {
     /// <summary>Writes an identity.</summary>
     public static void Write(ref CompactWriter writer, in MemberIdentity identity)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>One member as the configuration in the log describes it. Immutable.</summary>
@@ -13,8 +11,7 @@ namespace ActorCluster.Core.Raft;
 /// <param name="Http">The address of its HTTP interface, as "host:port"; empty if the log does not record it.</param>
 /// <param name="DataId">The ID of the data that it votes with; all zeros if the log does not record it.</param>
 /// <param name="IsToVote">Whether the member is a learner that the leader promotes automatically once it has caught up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberInfo(
+internal sealed record MemberInfo(
     NodeId Name, ulong Id, string Remoting = "", string Client = "", string Http = "", Guid DataId = default, bool IsToVote = false)
 {
     /// <summary>Describes an initial member of a cluster when only its name is known.</summary>

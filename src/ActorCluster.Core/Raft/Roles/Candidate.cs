@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -21,8 +19,7 @@ namespace ActorCluster.Core.Raft;
 /// that part and elect this member, which after a crash would lead without those entries.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Candidate : Role
+internal sealed class Candidate : Role
 {
     private readonly HashSet<NodeId> _votes;
     private readonly Stamp? _transfer;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
@@ -6,8 +5,7 @@ namespace ActorCluster.Core.Raft;
 /// <summary>
 /// The role that replicates the leader's log, votes, and starts an election when its election timeout expires (§5.2, §5.3).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Follower : Role
+internal sealed class Follower : Role
 {
     private readonly List<(long ReadId, int Deadline, Instant AskedAt)> _reads = [];
     private NodeId? _leader;

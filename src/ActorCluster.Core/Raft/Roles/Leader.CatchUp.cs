@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Raft;
 /// Serves a peer whose next entry is compacted. The journal may still hold that entry, so the leader asks for one page at a time, and
 /// probes and replicates from it as from its log. It sends a snapshot only if the journal cannot help (§7).
 /// </content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     /// <summary>Entries up to this weight are replayed in seconds, so they are sent even if the snapshot is smaller.</summary>
     private const long AlwaysReplayedBytes = 256 << 20;

@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft.Log;
 namespace ActorCluster.Core.Raft;
 
 /// <content>The leader's checks of its members' data.</content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     private protected override void Restarted(NodeId peer) => Find(peer)?.Restarted();
 

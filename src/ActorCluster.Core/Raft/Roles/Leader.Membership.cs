@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Raft;
 /// Membership changes (§6, thesis chapter 4). The latest configuration in the log takes effect as soon as it is appended, committed or not.
 /// Changes run one at a time: a change starts only after the previous change and the first entry of this term are committed.
 /// </content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     /// <summary>A learner has not caught up if it lacks more than this many entries, or more than a tenth of the log.</summary>
     private const long MaxPromotionLagEntries = 1000;

@@ -4,7 +4,7 @@ namespace ActorCluster.Core.Raft;
 /// Accepts client commands, up to a limit. A leader keeps appending while its followers are slow, or are down and it has not noticed yet.
 /// To bound its memory, it refuses commands that would exceed the limit on uncommitted bytes.
 /// </content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     private long _uncommittedBytes;
 

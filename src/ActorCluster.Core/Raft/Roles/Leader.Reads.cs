@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Raft;
 
 /// <content>Answers linearizable reads, under the lease or after a majority has confirmed the leadership (thesis §6.4).</content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     private protected override Role Read(Input.ReadRequested read)
     {

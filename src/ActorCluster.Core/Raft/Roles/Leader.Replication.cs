@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft.Log;
 namespace ActorCluster.Core.Raft;
 
 /// <content>Sends entries, heartbeats and snapshots to the peers (§5.3, §7).</content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     private void HandleReply(NodeId from, SnapshotReply reply)
     {

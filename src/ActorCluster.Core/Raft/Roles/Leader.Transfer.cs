@@ -3,7 +3,7 @@ using ActorCluster.Core.Raft.Log;
 namespace ActorCluster.Core.Raft;
 
 /// <content>Leadership transfer (thesis §3.10), to a named voter or else to the most up-to-date one.</content>
-public sealed partial class Leader
+internal sealed partial class Leader
 {
     private Progress? _successor;
     private int _transferTicks;

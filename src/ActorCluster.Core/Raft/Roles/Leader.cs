@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Log;
 using ActorCluster.Core.Raft.Time;
 
@@ -9,8 +8,7 @@ namespace ActorCluster.Core.Raft;
 /// writes to its own disk in parallel with the followers. Its copy counts like any other member's: only after the journal confirms the
 /// write.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Leader : Role
+internal sealed partial class Leader : Role
 {
     private readonly ReadIndexQueue _reads;
     private readonly LeaderLease _lease;

@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Raft;
 
 /// <content>Checks the sender's identity before a message is handled (<see cref="KnownPeers"/>).</content>
-public abstract partial class Role
+internal abstract partial class Role
 {
     /// <summary>Why this member's data were refused; the member must then stop. Null if no refusal is known.</summary>
     public Refusal? Refused => Member.Refused;

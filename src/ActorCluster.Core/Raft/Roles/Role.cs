@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
 /// A member's role in its term: <see cref="Follower"/>, <see cref="Candidate"/> or <see cref="Leader"/>. Deterministic: the same inputs
 /// give the same outputs. Once a step returns a different role object, the old one must not be used again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract partial class Role
+internal abstract partial class Role
 {
     internal Role(Member member)
     {

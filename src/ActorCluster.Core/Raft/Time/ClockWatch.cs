@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace ActorCluster.Core.Raft;
 /// </summary>
 /// <param name="tick">The nominal length of a tick.</param>
 /// <param name="driftPerMille">The drift bound (<see cref="TimeOptions"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClockWatch(TimeSpan tick, int driftPerMille)
+internal sealed class ClockWatch(TimeSpan tick, int driftPerMille)
 {
     /// <summary>The length of a window, in ticks.</summary>
     public const int WindowTicks = 50;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Raft.Time;
 
 namespace ActorCluster.Core.Raft;
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Raft;
 /// A time on one member's own clock, in ticks since its rules started. Instants from different members, or from different starts of one
 /// member, cannot be compared.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Instant(long Ticks) : IComparable<Instant>
+internal readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
     /// <summary>Earlier than every other instant; marks an event that has not happened yet.</summary>
     public static readonly Instant Never = new(long.MinValue / 4);
@@ -30,8 +28,7 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
 /// The sender's time in a message; other members only echo it. The upper bits are chosen at random at every start of the rules, so that a
 /// stamp from an earlier start is not mistaken for a current one. Zero means no stamp.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Stamp(long Value)
+internal readonly record struct Stamp(long Value)
 {
     internal const int TickBits = 31;
 
@@ -53,15 +50,13 @@ public readonly record struct Stamp(long Value)
 /// <param name="AgeTicks">
 /// The time from a quorum's last confirmation of the leader until this request was sent, on the leader's clock.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestStamps(Stamp SentAt, int LeaseTicks, Stamp Echo, long AgeTicks);
+internal readonly record struct RequestStamps(Stamp SentAt, int LeaseTicks, Stamp Echo, long AgeTicks);
 
 /// <summary>The timing fields of a member's replies.</summary>
 /// <param name="Request">The request's stamp, echoed.</param>
 /// <param name="SentAt">When the reply was sent, on the responder's clock.</param>
 /// <param name="Promises">Whether the responder gives the promise that the request asked for.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Promises);
+internal readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Promises);
 
 /// <summary>
 /// A proven bound on the age of a member's state: every write acknowledged before <paramref name="At"/> is at or below
@@ -72,8 +67,7 @@ public readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Prom
 /// <param name="Since">
 /// Identifies the period in which that clock is trusted. Once a new period starts, the age of this bound can no longer be computed.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Freshness(LogIndex Index, Instant At, Stamp Since)
+internal readonly record struct Freshness(LogIndex Index, Instant At, Stamp Since)
 {
     /// <summary>
     /// The age that can be proved now, in nominal ticks. It is rounded up and assumes the slowest clock that the drift bound allows.

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -11,8 +9,7 @@ namespace ActorCluster.Core.Raft;
 /// waits this long after a start before it votes. Zero disables leases.
 /// </param>
 /// <param name="DriftPerMille">The drift bound: any member's tick differs from its nominal length by at most this many thousandths.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
+internal sealed record TimeOptions(int LeaseTicks, int DriftPerMille)
 {
     /// <summary>No leases and no clock drift.</summary>
     public static readonly TimeOptions None = new(0, 0);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Records;
@@ -11,8 +10,7 @@ namespace ActorCluster.Core.Machine.Restoring;
 /// Raises the revision of a serialized state and compacts its keys there. Live keys keep their revisions and versions. The state is
 /// rewritten block by block, because its events may not fit into memory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RevisionBump
+internal static class RevisionBump
 {
     /// <summary>The highest revision at which a cluster may begin. It leaves room for every later write.</summary>
     public const long MaxRevision = long.MaxValue / 2;

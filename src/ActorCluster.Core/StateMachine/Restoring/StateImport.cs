@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Keys.Rows;
@@ -14,8 +13,7 @@ namespace ActorCluster.Core.Machine.Restoring;
 /// Builds a state from the history of another key-value store. After the compacted revision the history must be one that puts and
 /// deletions can produce: no revision is missing, and each version of a key follows from the previous one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateImport
+internal sealed class StateImport
 {
     /// <summary>A restored log begins after this entry, which must be later than the founders' configuration at index 1.</summary>
     private static readonly EntryId Applied = new(new Term(1), new LogIndex(2));

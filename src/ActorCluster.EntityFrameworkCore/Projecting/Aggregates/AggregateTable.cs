@@ -37,7 +37,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     private long Tag => build.TagOf<T>(Calls.Values);
 
     public override IAsyncEnumerable<Event> SubscribeAsync(long from, CancellationToken cancellation) =>
-        Client!.Topics.FollowAsync(Topic, from, cancellation, takesVersions: true);
+        Client!.OwnTopics.FollowAsync(Topic, from, cancellation, takesVersions: true);
 
     /// <summary>A waiting event needs no memory for its data if its stream is loaded anew.</summary>
     public override Event Reduce(Event received) => TableLoads<T>.MayFold(received) ? received : new(new Client.Wire.Topics.Event

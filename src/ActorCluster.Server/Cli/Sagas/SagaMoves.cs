@@ -55,6 +55,6 @@ internal static class SagaMoves
         saga => Stdio.Out.WriteLine($"{SagaPrinter.Text(saga, "id")}  deleted"));
 
     private static Command Moving(this Command command, Func<SagasClient, ParseResult, Task> move) => command.Calling(
-        (cluster, parsed) => move(cluster.Sagas, parsed),
+        (cluster, parsed) => move(new SagasClient(cluster.Calls), parsed),
         saga => Stdio.Out.WriteLine($"{SagaPrinter.Text(saga, "id")}  {SagaPrinter.Text(saga, "status")}"));
 }

@@ -12,7 +12,7 @@ using Microsoft.Data.Sqlite;
 namespace ActorCluster;
 
 /// <summary>Information about a cluster, read from the journal of a stopped node.</summary>
-public sealed class StoppedJournal
+internal sealed class StoppedJournal
 {
     private StoppedJournal(Promises promises)
     {

@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace ActorCluster.Breakers;
 
 /// <summary>The circuit breakers of this node. Safe for use by many threads at once.</summary>
-public sealed class CircuitBreakers : ICircuitBreakers
+internal sealed class CircuitBreakers : ICircuitBreakers
 {
     private const int BreakerBytes = 4 << 10;
 

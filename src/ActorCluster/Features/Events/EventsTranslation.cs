@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine;
@@ -8,8 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Events;
 
 /// <summary>Between the wire's words for topics and groups and the state machine's. Data is shared, never copied.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EventsTranslation
+internal static class EventsTranslation
 {
     public static Publish ToCore(Wire.Publish wire) =>
         new(wire.Topic, [.. wire.Events.Select(ToCore)])

@@ -8,7 +8,7 @@ namespace ActorCluster.Kv;
 /// What the edge refuses before anything is replicated, with etcd's own texts, by which its clients know the error. Null: nothing is
 /// wrong with the form.
 /// </summary>
-public static class KvRequests
+internal static class KvRequests
 {
     /// <summary>The etcd release whose behaviour clients may expect.</summary>
     internal const string EtcdVersion = "3.6.0";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Records;
 using ActorCluster.Kv.Wire;
@@ -9,8 +8,7 @@ namespace ActorCluster.Kv;
 /// <summary>
 /// Between etcd's wire and the key-value store's words. Keys and values are shared, never copied. Headers are the edge's to fill in.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KvTranslation
+internal static class KvTranslation
 {
     /// <summary>Reads the wire bytes of a PutRequest; the key and the value stay where they are.</summary>
     /// <exception cref="FormatException">They are none.</exception>

@@ -6,7 +6,7 @@ namespace ActorCluster.ReadModels;
 /// <param name="Name">The read model.</param>
 /// <param name="Topic">The topic that it follows; empty if it follows keys or sagas.</param>
 /// <param name="Position">The last event that it has taken; a revision for keys, an entry of the log for sagas.</param>
-public sealed record ReadModelStatus(string Name, string Topic, Offset Position)
+internal sealed record ReadModelStatus(string Name, string Topic, Offset Position)
 {
     /// <summary>How many events it could not read, and has skipped.</summary>
     public long Skipped { get; init; }

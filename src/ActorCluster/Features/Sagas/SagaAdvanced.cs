@@ -2,7 +2,7 @@ using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Sagas.Wire;
 
-public sealed partial class SagaAdvanced
+internal sealed partial class SagaAdvanced
 {
     /// <summary>The saga as this node's state machine has moved it. It is not serialized, so a copy of the answer has null.</summary>
     internal SagaState? Saga { get; init; }

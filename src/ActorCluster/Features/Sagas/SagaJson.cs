@@ -8,7 +8,7 @@ using ActorCluster.Sagas.Running;
 namespace ActorCluster.Sagas;
 
 /// <summary>Sagas in JSON, as the HTTP interface shows them and as events carry them.</summary>
-public static class SagaJson
+internal static class SagaJson
 {
     private const int MaxDepth = 56;
 

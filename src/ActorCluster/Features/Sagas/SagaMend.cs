@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
@@ -8,8 +7,7 @@ using ActorCluster.Sagas.Running;
 namespace ActorCluster.Sagas;
 
 /// <summary>What a person changes in a saga that has not ended: the URL of one call, the input, or both.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaMend
+internal sealed record SagaMend
 {
     /// <summary>The step whose call gets <see cref="Url"/>.</summary>
     public string? Step { get; init; }

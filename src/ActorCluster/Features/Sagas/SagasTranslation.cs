@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using Google.Protobuf;
@@ -6,8 +5,7 @@ using Google.Protobuf;
 namespace ActorCluster.Sagas;
 
 /// <summary>Between the wire's words for sagas and the state machine's. Bytes are shared, never copied.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SagasTranslation
+internal static class SagasTranslation
 {
     public static StartSaga ToCore(Wire.StartSaga wire) =>
         new(wire.Id, wire.Definition, wire.DefinitionJson.Memory, wire.Input.Memory, [.. wire.Steps], wire.MustBeNew)

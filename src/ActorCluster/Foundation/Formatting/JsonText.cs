@@ -9,7 +9,7 @@ namespace ActorCluster;
 /// Handles JSON that is passed through unchanged. If text was cut inside an emoji, JavaScript writes a lone surrogate, such as
 /// <c>"\ud83d"</c>. That is valid JSON, but .NET cannot read or write it as a string.
 /// </summary>
-public static class JsonText
+internal static class JsonText
 {
     /// <summary>The maximum nesting depth of JSON that is passed through. Readers allow this depth plus a few enclosing levels.</summary>
     public const int MaxDepth = JsonSyntax.MaxDepth;

@@ -1,7 +1,7 @@
 namespace ActorCluster;
 
 /// <summary>Formats user text for places that allow only one line, such as log lines and tables on a terminal.</summary>
-public static class PlainText
+internal static class PlainText
 {
     /// <summary>
     /// Replaces each line break and other control character with its escape, such as <c>\n</c>. Returns the same string if it has none.

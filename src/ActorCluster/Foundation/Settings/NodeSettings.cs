@@ -8,40 +8,53 @@ namespace ActorCluster.Settings;
 /// <summary>
 /// Everything that one node is told at its start: <c>actorcluster</c> in HOCON, checked. Defaults and meanings stand in reference.conf.
 /// </summary>
-/// <param name="Name">This node.</param>
-/// <param name="ClusterName">Distinguishes clusters: nodes of clusters with other names refuse each other's connections.</param>
-/// <param name="Members">The first voters of a new cluster, and where they are found; sorted by name.</param>
-/// <param name="Join">Client addresses of members of the cluster that this node was added to; empty for a member of a new cluster.</param>
-/// <param name="DataDirectory">This node's own folder, absolute.</param>
-/// <param name="Raft">Consensus.</param>
-/// <param name="Snapshot">When the state is written out.</param>
-/// <param name="Requests">Limits of what clients ask for.</param>
-/// <param name="Events">Topics and consumer groups.</param>
-/// <param name="Sagas">Sagas.</param>
-/// <param name="Breakers">Circuit breakers.</param>
-/// <param name="ReadModels">Projections, sorted by name.</param>
-/// <param name="Log">This node's own log lines.</param>
-public sealed record NodeSettings(
-    NodeId Name,
-    string ClusterName,
-    IReadOnlyList<MemberSettings> Members,
-    IReadOnlyList<HostPort> Join,
-    string DataDirectory,
-    JournalSettings Journal,
-    RaftSettings Raft,
-    SnapshotSettings Snapshot,
-    RequestSettings Requests,
-    EventSettings Events,
-    SagaSettings Sagas,
-    BreakerSettings Breakers,
-    IReadOnlyList<ReadModelSettings> ReadModels,
-    LogSettings Log)
+public sealed record NodeSettings
 {
+    /// <summary>Only the reader of settings creates these, and it sets every section.</summary>
+    internal NodeSettings(NodeId name) => Name = name;
+
+    /// <summary>This node.</summary>
+    public NodeId Name { get; internal init; }
+
+    /// <summary>Distinguishes clusters: nodes of clusters with other names refuse each other's connections.</summary>
+    internal string ClusterName { get; init; } = null!;
+
+    /// <summary>The first voters of a new cluster, and where they are found; sorted by name.</summary>
+    internal IReadOnlyList<MemberSettings> Members { get; init; } = null!;
+
+    /// <summary>Client addresses of members of the cluster that this node was added to; empty for a member of a new cluster.</summary>
+    internal IReadOnlyList<HostPort> Join { get; init; } = null!;
+
+    /// <summary>This node's own folder, absolute.</summary>
+    internal string DataDirectory { get; init; } = null!;
+
+    internal JournalSettings Journal { get; init; } = null!;
+
+    internal RaftSettings Raft { get; init; } = null!;
+
+    /// <summary>When the state is written out.</summary>
+    internal SnapshotSettings Snapshot { get; init; } = null!;
+
+    /// <summary>Limits of what clients ask for.</summary>
+    internal RequestSettings Requests { get; init; } = null!;
+
+    internal EventSettings Events { get; init; } = null!;
+
+    internal SagaSettings Sagas { get; init; } = null!;
+
+    internal BreakerSettings Breakers { get; init; } = null!;
+
+    /// <summary>Projections, sorted by name.</summary>
+    internal IReadOnlyList<ReadModelSettings> ReadModels { get; init; } = null!;
+
+    /// <summary>This node's own log lines.</summary>
+    internal LogSettings Log { get; init; } = null!;
+
     /// <summary>Keys. The default of reference.conf, for programs that make these settings themselves.</summary>
-    public KeySettings Keys { get; init; } = new(0);
+    internal KeySettings Keys { get; init; } = new(0);
 
     /// <summary>Shared data. The default of reference.conf, for programs that make these settings themselves.</summary>
-    public SharedSettings Shared { get; init; } = new(256 << 10);
+    internal SharedSettings Shared { get; init; } = new(256 << 10);
 
     /// <summary>Where the read models of all nodes are; null: in SQLite at each.</summary>
     internal PostgresSettings? ReadModelStore { get; init; }
@@ -102,11 +115,11 @@ public sealed record NodeSettings(
     internal string RemotingProtocol { get; init; } = "akka.tcp";
 
     /// <summary>The members that are to lead rather than others, or less; those without a priority are not named.</summary>
-    public IReadOnlyDictionary<NodeId, int> Priorities => Members.Where(member => member.Priority != 0).ToDictionary(member => member.Name, member => member.Priority);
+    internal IReadOnlyDictionary<NodeId, int> Priorities => Members.Where(member => member.Priority != 0).ToDictionary(member => member.Name, member => member.Priority);
 
     /// <summary>Reads and checks <c>actorcluster</c> in <paramref name="config"/>, on top of reference.conf.</summary>
     /// <exception cref="SettingsException">Anything is wrong; it names everything that is.</exception>
-    public static NodeSettings Read(Config config, NodeId name) => NodeSettingsReader.Read(config, name);
+    internal static NodeSettings Read(Config config, NodeId name) => NodeSettingsReader.Read(config, name);
 }
 
 /// <summary>Where one member is found.</summary>
@@ -124,14 +137,14 @@ public sealed record MemberSettings(NodeId Name, HostPort Client, HostPort Http,
     public HostPort? KafkaAdvertised { get; init; }
 
     /// <summary>What the configuration of a new cluster says of it.</summary>
-    public MemberInfo Info => MemberInfo.Founder(Name) with { Remoting = Remoting.ToString(), Client = Client.ToString(), Http = Http.ToString() };
+    internal MemberInfo Info => MemberInfo.Founder(Name) with { Remoting = Remoting.ToString(), Client = Client.ToString(), Http = Http.ToString() };
 }
 
 /// <summary>Where the log is kept.</summary>
 /// <param name="Provider">Akka.Persistence.Sql's name of the database.</param>
 /// <param name="ConnectionString">How to reach it.</param>
 /// <param name="Table">This node's own table there.</param>
-public sealed record JournalSettings(string Provider, string ConnectionString, string Table)
+internal sealed record JournalSettings(string Provider, string ConnectionString, string Table)
 {
     /// <summary>SQLite as Akka.Persistence.Sql calls it.</summary>
     public const string Sqlite = "SQLite.MS";
@@ -186,7 +199,7 @@ public sealed record JournalSettings(string Provider, string ConnectionString, s
 /// <param name="MaxBatchBytes">One entry of the journal holds at most this many bytes of commands, or one command.</param>
 /// <param name="Compaction">What the log keeps once there is a snapshot, and how one travels.</param>
 /// <param name="Time">What may be concluded from clocks.</param>
-public sealed record RaftSettings(
+internal sealed record RaftSettings(
     TimeSpan Tick,
     int HeartbeatTicks,
     int ElectionTimeoutTicksMin,
@@ -219,7 +232,7 @@ public sealed record RaftSettings(
 /// <summary>When the state is written out, so that the log before it can be forgotten: after so much was applied since the last time.</summary>
 /// <param name="Entries">Entries, or…</param>
 /// <param name="Bytes">…bytes of commands.</param>
-public sealed record SnapshotSettings(int Entries, long Bytes);
+internal sealed record SnapshotSettings(int Entries, long Bytes);
 
 /// <summary>Limits of what clients ask for.</summary>
 /// <param name="Timeout">A request that has no answer after this long is told so.</param>
@@ -227,7 +240,7 @@ public sealed record SnapshotSettings(int Entries, long Bytes);
 /// <param name="MaxWaiting">Commands that wait at one node for their answer; more are refused.</param>
 /// <param name="MaxWaitingBytes">Bytes of all these commands together.</param>
 /// <param name="MaxOperations">Comparisons, and operations in one branch, of a transaction on keys.</param>
-public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWaiting, long MaxWaitingBytes, int MaxOperations)
+internal sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWaiting, long MaxWaitingBytes, int MaxOperations)
 {
     /// <summary>Open streams on one HTTP/2 connection. Programs that make these settings themselves get the highest limit.</summary>
     internal int MaxStreams { get; init; } = 100_000;
@@ -237,7 +250,7 @@ public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWait
 /// <param name="RedeliverAfter">Events handed to a group's member and not acknowledged for this long are handed out again.</param>
 /// <param name="MaxFetchEvents">One fetch hands out at most this many events.</param>
 /// <param name="MaxFetchBytes">And at most this many bytes of them, or one event.</param>
-public sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, int MaxFetchBytes)
+internal sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, int MaxFetchBytes)
 {
     /// <summary>No topic is created while there are so many; 0: no limit.</summary>
     internal int MaxTopics { get; init; }
@@ -255,7 +268,7 @@ public sealed record EventSettings(TimeSpan RedeliverAfter, int MaxFetchEvents, 
 /// <param name="BackoffMin">The wait before the second attempt; it doubles from there.</param>
 /// <param name="BackoffMax">The longest wait.</param>
 /// <param name="StepTimeout">One attempt may take this long.</param>
-public sealed record SagaSettings(
+internal sealed record SagaSettings(
     IReadOnlyList<string> Definitions, int MaxAttempts, TimeSpan BackoffMin, TimeSpan BackoffMax, TimeSpan StepTimeout)
 {
     /// <summary>A compensation is tried again for this long before the saga is stuck. A day, for programs that make these settings themselves.</summary>
@@ -275,7 +288,7 @@ public sealed record SagaSettings(
 
 /// <summary>Keys and their history.</summary>
 /// <param name="KeepRevisions">How many revisions can be read; 0: all that no client has compacted.</param>
-public sealed record KeySettings(int KeepRevisions)
+internal sealed record KeySettings(int KeepRevisions)
 {
     /// <summary>Puts are refused while all kept versions take more than this; 0: more than 40 % of the heap's limit.</summary>
     public long QuotaBytes { get; init; }
@@ -286,12 +299,12 @@ public sealed record KeySettings(int KeepRevisions)
 
 /// <summary>Counters, flags, sets and maps that every node changes by itself.</summary>
 /// <param name="MaxBytes">The largest of them.</param>
-public sealed record SharedSettings(int MaxBytes);
+internal sealed record SharedSettings(int MaxBytes);
 
 /// <summary>Circuit breakers: one for each dependency, by its name.</summary>
 /// <param name="Default">For a dependency without settings of its own.</param>
 /// <param name="ByName">A dependency's own settings.</param>
-public sealed record BreakerSettings(BreakerRule Default, IReadOnlyDictionary<string, BreakerRule> ByName)
+internal sealed record BreakerSettings(BreakerRule Default, IReadOnlyDictionary<string, BreakerRule> ByName)
 {
     /// <summary>What holds for a dependency.</summary>
     public BreakerRule For(string dependency) => ByName.GetValueOrDefault(dependency, Default);
@@ -302,7 +315,7 @@ public sealed record BreakerSettings(BreakerRule Default, IReadOnlyDictionary<st
 /// <param name="FailureWindow">Older failures are forgotten.</param>
 /// <param name="CallTimeout">A call that takes longer is a failure.</param>
 /// <param name="ResetAfter">Open for this long; then one call is let through.</param>
-public sealed record BreakerRule(int MaxFailures, TimeSpan FailureWindow, TimeSpan CallTimeout, TimeSpan ResetAfter)
+internal sealed record BreakerRule(int MaxFailures, TimeSpan FailureWindow, TimeSpan CallTimeout, TimeSpan ResetAfter)
 {
     /// <summary>It opens when this share of the calls within <see cref="FailureWindow"/> has failed, from 0 to 1; <see cref="MaxFailures"/> is without effect then. 0: it counts failures.</summary>
     public double FailureRatio { get; init; }
@@ -332,4 +345,4 @@ public sealed record BreakerRule(int MaxFailures, TimeSpan FailureWindow, TimeSp
 /// <summary>This node's own log lines.</summary>
 /// <param name="Level">DEBUG, INFO, WARNING or ERROR.</param>
 /// <param name="File">A file that gets them too, relative to the node's folder; null for none.</param>
-public sealed record LogSettings(string Level, string? File);
+internal sealed record LogSettings(string Level, string? File);

@@ -39,22 +39,21 @@ internal static partial class NodeSettingsReader
         var journal = reader.Section("journal", section => ReadJournal(section, name, dataDirectory));
         var clusterName = reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName);
         var join = ReadJoin(reader);
-        var settings = new NodeSettings(
-            name,
-            clusterName,
-            members,
-            join,
-            dataDirectory,
-            journal,
-            reader.Section("raft", ReadRaft),
-            reader.Section("snapshot", ReadSnapshot),
-            reader.Section("requests", ReadRequests),
-            reader.Section("events", ReadEvents),
-            reader.Section("sagas", ReadSagas),
-            ReadBreakers(reader.Section("breakers")),
-            ReadReadModels(reader.Section("read-models")),
-            reader.Section("log", ReadLog))
+        var settings = new NodeSettings(name)
         {
+            ClusterName = clusterName,
+            Members = members,
+            Join = join,
+            DataDirectory = dataDirectory,
+            Journal = journal,
+            Raft = reader.Section("raft", ReadRaft),
+            Snapshot = reader.Section("snapshot", ReadSnapshot),
+            Requests = reader.Section("requests", ReadRequests),
+            Events = reader.Section("events", ReadEvents),
+            Sagas = reader.Section("sagas", ReadSagas),
+            Breakers = ReadBreakers(reader.Section("breakers")),
+            ReadModels = ReadReadModels(reader.Section("read-models")),
+            Log = reader.Section("log", ReadLog),
             ListenHost = ReadListenHost(reader),
             TrustedClockJump = reader.Duration("trusted-clock-jump", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),
             HoldsLogFormat = reader.Switch("hold-log-format"),

@@ -1,7 +1,7 @@
 namespace ActorCluster.Settings;
 
 /// <summary>The data of a node that does not run. It cannot be started until this is disposed.</summary>
-public sealed class OfflineDataDirectory : IDisposable
+internal sealed class OfflineDataDirectory : IDisposable
 {
     /// <summary>Stands between a node's name and the time in the name of a folder with data that was put aside.</summary>
     public const string PutAsideMark = "-put-aside-";

@@ -37,7 +37,7 @@ internal interface IReadModel
 /// <param name="Table">The table that it fills.</param>
 /// <param name="Key">The columns of the primary key, with commas between them.</param>
 /// <param name="Columns">The columns, in the order of the declaration.</param>
-public sealed record ReadModelSettings(string Name, string Topic, string Table, string Key, IReadOnlyList<ReadModelColumn> Columns)
+internal sealed record ReadModelSettings(string Name, string Topic, string Table, string Key, IReadOnlyList<ReadModelColumn> Columns)
     : IReadModel
 {
     ModelSource IReadModel.Source => new(Rules.Source, Topic);
@@ -50,7 +50,7 @@ public sealed record ReadModelSettings(string Name, string Topic, string Table, 
 /// <param name="Name">Its name.</param>
 /// <param name="Path">Where its value stands in an event, such as <c>$.a.b</c> or <c>@key</c>; empty for a count.</param>
 /// <param name="Type">TEXT, INTEGER, REAL or DECIMAL.</param>
-public sealed record ReadModelColumn(string Name, string Path, string Type)
+internal sealed record ReadModelColumn(string Name, string Path, string Type)
 {
     [JsonInclude]
     internal ColumnRules Rules { get; init; } = new();

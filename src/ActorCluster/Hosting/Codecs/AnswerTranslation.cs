@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -11,8 +10,7 @@ namespace ActorCluster.Machine;
 /// <summary>
 /// Converts the state machine's results to wire answers. The gRPC or HTTP layer fills in the headers of etcd's responses.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AnswerTranslation
+internal static class AnswerTranslation
 {
     /// <param name="id">The entry that held the command.</param>
     /// <param name="revision">The store's revision after it.</param>

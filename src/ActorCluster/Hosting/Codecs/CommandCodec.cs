@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.Machine;
 using ActorCluster.Hosting;
@@ -7,8 +6,7 @@ using ActorCluster.StateMachine;
 namespace ActorCluster.Machine;
 
 /// <summary>Decodes a command's wire bytes as a node does. Keys and values of puts are not copied out of the bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandCodec
+internal static class CommandCodec
 {
     /// <summary>Returns false if the bytes are not a command of this version. The result is the same on every node.</summary>
     /// <param name="bytes">Wire bytes of machine.proto's Command.</param>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using ActorCluster.Admission;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
@@ -228,8 +227,7 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
 /// <param name="Value">What the register holds after it; null for nothing.</param>
 /// <param name="Proof">What the answer rests on; null where there is a failure.</param>
 /// <param name="Failure">Why there is no answer. Only with <c>OutcomeUnknown</c> something may have been written.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterAnswer(bool Written, long Version, ReadOnlyMemory<byte>? Value, RegisterProof? Proof, Failure? Failure)
+internal sealed record RegisterAnswer(bool Written, long Version, ReadOnlyMemory<byte>? Value, RegisterProof? Proof, Failure? Failure)
 {
     internal static RegisterAnswer Of(Failure failure) => new(false, 0, null, null, failure);
 }
@@ -238,5 +236,4 @@ public sealed record RegisterAnswer(bool Written, long Version, ReadOnlyMemory<b
 /// <param name="Ballot">The proposal that made or confirmed what the register holds: its round, and the node that proposed it.</param>
 /// <param name="Accepted">So many members had it on their disks when the answer was given; more may have followed.</param>
 /// <param name="Voters">So many members count.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterProof(string Ballot, int Accepted, int Voters);
+internal sealed record RegisterProof(string Ballot, int Accepted, int Voters);

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Shared;
 
 /// <summary>How many nodes take part in a read or a write of shared data.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SharedLevel
+internal enum SharedLevel
 {
     /// <summary>This node alone. Works also if the node is cut off from all others.</summary>
     One,
@@ -21,8 +19,7 @@ public enum SharedLevel
 /// <summary>What a read or a write of shared data asks for. A <see cref="SharedLevel"/> alone stands for itself.</summary>
 /// <param name="Level">How many nodes.</param>
 /// <param name="Within">How long to wait for them; null: <c>actorcluster.requests.timeout</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SharedDemand(SharedLevel Level, TimeSpan? Within = null)
+internal readonly record struct SharedDemand(SharedLevel Level, TimeSpan? Within = null)
 {
     public static implicit operator SharedDemand(SharedLevel level) => new(level);
 }
@@ -32,8 +29,7 @@ public readonly record struct SharedDemand(SharedLevel Level, TimeSpan? Within =
 /// <param name="Level">The level that was asked for.</param>
 /// <param name="Nodes">The nodes that answered: a read is merged from them; a write is on the disks of all of them.</param>
 /// <param name="Members">How many members the cluster has.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SharedAnswer<T>(T Value, SharedLevel Level, IReadOnlyList<NodeId> Nodes, int Members)
+internal sealed record SharedAnswer<T>(T Value, SharedLevel Level, IReadOnlyList<NodeId> Nodes, int Members)
 {
     /// <summary>
     /// Whether enough nodes answered in time. If not, a write is kept at the nodes that did and spreads to the others later: do not repeat
@@ -56,8 +52,7 @@ public sealed record SharedAnswer<T>(T Value, SharedLevel Level, IReadOnlyList<N
 }
 
 /// <summary>What kind of shared data a name has. One name can stand for one of each kind.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SharedKind
+internal enum SharedKind
 {
     /// <summary>A number that is increased and decreased.</summary>
     Counter,
@@ -75,8 +70,7 @@ public enum SharedKind
 /// <summary>One name in the list of shared data.</summary>
 /// <param name="Kind">What it is.</param>
 /// <param name="Name">Its name.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SharedName(SharedKind Kind, string Name);
+internal readonly record struct SharedName(SharedKind Kind, string Name);
 
 /// <summary>Why a request for shared data was not carried out.</summary>
 internal static class SharedFailure

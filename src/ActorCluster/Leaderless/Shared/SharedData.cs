@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
 using ActorCluster.Admission;
@@ -16,8 +15,7 @@ namespace ActorCluster.Shared;
 /// Counters, flags, sets and maps that every node reads and writes at once, also if it is cut off from all others. The copies of the nodes
 /// converge as soon as they hear each other. Safe for use by many threads at once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedData
+internal sealed class SharedData
 {
     /// <summary>The longest member of a set and the longest key of a map, in bytes of UTF-8.</summary>
     public const int MaxKeyBytes = 1024;

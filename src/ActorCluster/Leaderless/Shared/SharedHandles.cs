@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Shared;
 
 namespace ActorCluster.Shared;
 
 /// <summary>A number that every node increases and decreases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedCounter
+internal sealed class SharedCounter
 {
     private readonly SharedData _data;
     private readonly string _key;
@@ -45,8 +43,7 @@ public sealed class SharedCounter
 }
 
 /// <summary>Something that is enabled once and stays so.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedFlag
+internal sealed class SharedFlag
 {
     private readonly SharedData _data;
     private readonly string _key;
@@ -66,8 +63,7 @@ public sealed class SharedFlag
 }
 
 /// <summary>Texts, each at most once. If one node removes a text while another one adds it, it stays.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedSet
+internal sealed class SharedSet
 {
     private readonly SharedData _data;
     private readonly string _key;
@@ -130,8 +126,7 @@ public sealed class SharedSet
 }
 
 /// <summary>Texts by key. If two nodes set a key at a time, the later one wins, by the clocks of the nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedMap
+internal sealed class SharedMap
 {
     private readonly SharedData _data;
     private readonly string _key;

@@ -13,7 +13,7 @@ namespace ActorCluster.Backups;
 /// file := state side-record… zeros… length-of-state(8 octets, little-endian) sha256-of-all-before
 /// </code>
 /// </summary>
-public sealed class BackupFile
+internal sealed class BackupFile
 {
     /// <summary>The name of the backup in a data directory. A cluster that is founded there begins with its content.</summary>
     public const string RestoreName = "restore.backup";

@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Machine;
 
 /// <summary>Encodes commands. The bytes become the entry's payload unchanged. Each command is stamped here with its arrival time.</summary>
-public static class CommandBytes
+internal static class CommandBytes
 {
     private const int AtTag = (Wire.Command.AtUnixMsFieldNumber << 3) | 0;
     private const int OperationTag = (Wire.Command.OperationsFieldNumber << 3) | 2;

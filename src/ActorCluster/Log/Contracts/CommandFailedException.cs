@@ -4,7 +4,7 @@ namespace ActorCluster;
 
 /// <summary>Thrown if a command was refused, or if its outcome is unknown.</summary>
 /// <param name="failure">The failure in the command's answer.</param>
-public sealed class CommandFailedException(Failure failure) : Exception(failure.Message)
+internal sealed class CommandFailedException(Failure failure) : Exception(failure.Message)
 {
     /// <summary>The kind of failure; <see cref="Failure.Types.Code.OutcomeUnknown"/> if the command may have been applied.</summary>
     public Failure.Types.Code Code => failure.Code;
@@ -13,7 +13,7 @@ public sealed class CommandFailedException(Failure failure) : Exception(failure.
 }
 
 /// <summary>Turns failed answers into exceptions.</summary>
-public static class AnswerExtensions
+internal static class AnswerExtensions
 {
     /// <summary>Returns the answer if the command was applied, and throws otherwise.</summary>
     /// <exception cref="CommandFailedException">The answer is a failure.</exception>

@@ -4,7 +4,7 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster;
 
 /// <summary>How fresh a read must be.</summary>
-public enum Consistency
+internal enum Consistency
 {
     /// <summary>The read sees every write that any node acknowledged before the read began (read index, §6.4 of Ongaro's thesis).</summary>
     Linearizable,
@@ -38,7 +38,7 @@ public enum Consistency
 /// A proven bound on staleness: the result includes every write that was acknowledged more than this long before the answer. Zero for
 /// linearizable and lease reads, which include every write acknowledged before the read began. Null if this node cannot prove a bound.
 /// </param>
-public sealed record ReadAnswer(
+internal sealed record ReadAnswer(
     QueryResult? Result,
     Rejection? Rejection,
     Consistency Level,

@@ -6,7 +6,7 @@ namespace ActorCluster.Events;
 /// <param name="topic">The topic.</param>
 /// <param name="wanted">That event.</param>
 /// <param name="first">The first offset that the topic still has.</param>
-public sealed class EventsRemovedException(string topic, Offset wanted, Offset first)
+internal sealed class EventsRemovedException(string topic, Offset wanted, Offset first)
     : Exception(EventRules.Removed(topic, wanted, first).Message)
 {
     /// <summary>The first offset that the topic still has.</summary>

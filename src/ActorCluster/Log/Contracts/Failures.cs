@@ -5,7 +5,7 @@ using ActorCluster.Machine.Wire;
 namespace ActorCluster;
 
 /// <summary>The failures that a node returns, in one place. Each has a code and a message that says what happened and what to do.</summary>
-public static class Failures
+internal static class Failures
 {
     internal const string TxnTooLong = $"{KvRules.TxnTooLong}; split it, or raise actorcluster.requests.max-operations";
 

@@ -7,7 +7,7 @@ namespace ActorCluster;
 /// The replicated state as seen from this node. Features and the gRPC and HTTP APIs use the state through this interface. Safe for use by
 /// many threads at once.
 /// </summary>
-public interface IReplica
+internal interface IReplica
 {
     /// <summary>The name of this node.</summary>
     NodeId Name { get; }
@@ -54,7 +54,7 @@ public interface IReplica
 /// Thrown if no leader confirmed a linearizable read in time, because there is no majority or an election is in progress. Retry the read,
 /// or read locally.
 /// </summary>
-public sealed class ReadUnavailableException(string message) : Exception(message)
+internal sealed class ReadUnavailableException(string message) : Exception(message)
 {
     /// <summary>
     /// Whether the read failed because a file of this node cannot be read. In that case, waiting for a leader does not help.

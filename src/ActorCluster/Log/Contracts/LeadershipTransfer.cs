@@ -4,7 +4,7 @@ using ActorCluster.Core.Raft;
 namespace ActorCluster;
 
 /// <summary>The outcome of a leadership transfer.</summary>
-public enum TransferOutcome
+internal enum TransferOutcome
 {
     /// <summary>The target is now the leader. If the request named no target, a different member is now the leader.</summary>
     Done,
@@ -23,4 +23,4 @@ public enum TransferOutcome
 /// <param name="Outcome">The outcome of the transfer.</param>
 /// <param name="Leader">The current leader, as far as the member that received the request knows; null if it knows none.</param>
 /// <param name="Term">That member's term.</param>
-public sealed record TransferAnswer(TransferOutcome Outcome, NodeId? Leader, Term Term);
+internal sealed record TransferAnswer(TransferOutcome Outcome, NodeId? Leader, Term Term);

@@ -10,4 +10,4 @@ namespace ActorCluster;
 /// <param name="Refusal">The reason if the change was refused; otherwise null.</param>
 /// <param name="Text">A readable explanation if the change is not done; otherwise empty.</param>
 /// <param name="Configuration">The configuration in the log of the answering member, at the time of the answer.</param>
-public sealed record MembershipAnswer(ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text, Configuration Configuration);
+internal sealed record MembershipAnswer(ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text, Configuration Configuration);

@@ -19,7 +19,7 @@ namespace ActorCluster;
 /// <param name="Learners">The members without a vote.</param>
 /// <param name="Base">The index of the last entry that was compacted out of the log; zero if the log is complete.</param>
 /// <param name="Snapshot">The last index that the node's newest snapshot includes; zero if there is no snapshot.</param>
-public sealed record NodeStatus(
+internal sealed record NodeStatus(
     NodeId Name, string Role, Term Term, NodeId? Leader, LogIndex Last, LogIndex Commit, LogIndex Applied, long Revision,
     IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Outgoing, IReadOnlyList<NodeId> Learners, LogIndex Base, LogIndex Snapshot)
 {

@@ -7,10 +7,10 @@ namespace ActorCluster.Machine;
 /// Published on the system's event stream, once for each applied batch: a topic has new events at this node, up to and including this
 /// offset. It is also published, with the same offset again, when the topic's options or groups have changed.
 /// </summary>
-public sealed record TopicAdvanced(string Topic, long LastOffset);
+internal sealed record TopicAdvanced(string Topic, long LastOffset);
 
 /// <summary>Published on the system's event stream, once for each applied batch: a saga was started or has changed.</summary>
-public sealed record SagaTouched(string Id)
+internal sealed record SagaTouched(string Id)
 {
     /// <summary>The term of the entry that last changed the saga; the default if that is unknown.</summary>
     internal Term Term { get; init; }
@@ -23,4 +23,4 @@ public sealed record SagaTouched(string Id)
 /// <param name="Leader">The leader of <paramref name="Term"/>; null while none is known.</param>
 /// <param name="Term">This node's term.</param>
 /// <param name="IsSelf">This node leads.</param>
-public sealed record LeadershipChanged(NodeId? Leader, Term Term, bool IsSelf);
+internal sealed record LeadershipChanged(NodeId? Leader, Term Term, bool IsSelf);

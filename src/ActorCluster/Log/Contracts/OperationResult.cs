@@ -2,7 +2,7 @@ using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Machine.Wire;
 
-public sealed partial class OperationResult
+internal sealed partial class OperationResult
 {
     /// <summary>The result of an operation that has no wire form for it.</summary>
     internal LocalResult? Local { get; init; }

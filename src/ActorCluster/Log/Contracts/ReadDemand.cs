@@ -12,7 +12,7 @@ namespace ActorCluster;
 /// The lowest revision of the key-value store that the answer may come from. The node waits until it has applied that revision. Zero allows
 /// any revision. Works with every level.
 /// </param>
-public readonly record struct ReadDemand(Consistency Consistency, TimeSpan MaxAge = default, long MinRevision = 0)
+internal readonly record struct ReadDemand(Consistency Consistency, TimeSpan MaxAge = default, long MinRevision = 0)
 {
     public static implicit operator ReadDemand(Consistency consistency) => new(consistency);
 

@@ -8,7 +8,7 @@ namespace ActorCluster;
 /// same names. An answer carries <c>actorcluster-consistency</c>, <c>-term</c>, <c>-leader</c>, <c>-revision</c>, <c>-applied</c> and, if
 /// the node can prove an age, <c>-age</c>.
 /// </summary>
-public static class ReadHeaders
+internal static class ReadHeaders
 {
     /// <summary>The header for the consistency level: linearizable, lease, bounded or local.</summary>
     public const string Consistency = "actorcluster-consistency";

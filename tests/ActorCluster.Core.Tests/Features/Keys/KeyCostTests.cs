@@ -26,7 +26,7 @@ public sealed class KeyCostTests
     [InlineData(true, SortOrder.None)]
     [InlineData(false, SortOrder.None)]
     [InlineData(false, SortOrder.Descending)]
-    public void Paging_with_counts_is_linear_while_keys_are_written(bool isPinned, SortOrder order)
+    internal void Paging_with_counts_is_linear_while_keys_are_written(bool isPinned, SortOrder order)
     {
         Fill(4000);
         var (read, reads) = (Get("0", "9", isPinned ? 4001 : 0, limit: 100) with { SortOrder = order }, 0L);

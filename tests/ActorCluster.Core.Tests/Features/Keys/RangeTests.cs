@@ -31,7 +31,7 @@ public class RangeTests
     [InlineData(SortTarget.ModRevision, SortOrder.Ascending, "adcb")]
     [InlineData(SortTarget.Value, SortOrder.None, "dbca")]
     [InlineData(SortTarget.Value, SortOrder.Descending, "acbd")]
-    public void A_read_is_sorted_by_what_it_names(SortTarget target, SortOrder order, string keys) =>
+    internal void A_read_is_sorted_by_what_it_names(SortTarget target, SortOrder order, string keys) =>
         Assert.Equal(keys, KeysOf(All with { SortTarget = target, SortOrder = order }));
 
     [Fact]

@@ -43,7 +43,7 @@ public class TxnTests
     [InlineData(CompareTarget.ModRevision, 3, CompareResult.Equal, true)]
     [InlineData(CompareTarget.ModRevision, 3, CompareResult.NotEqual, false)]
     [InlineData(CompareTarget.Lease, 0, CompareResult.Equal, true)]
-    public void Numbers_are_compared_from_the_keys_side(CompareTarget target, long number, CompareResult result, bool holds)
+    internal void Numbers_are_compared_from_the_keys_side(CompareTarget target, long number, CompareResult result, bool holds)
     {
         store.Do(Put("a", "1"));
         store.Do(Put("a", "2"));

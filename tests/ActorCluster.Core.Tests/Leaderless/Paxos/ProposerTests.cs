@@ -51,7 +51,7 @@ public sealed class ProposerTests
     [Theory]
     [InlineData(RegisterOperationKind.Set, new long[] { 0, 10, 30, 70, 110, 150 })]
     [InlineData(RegisterOperationKind.Renew, new long[] { 0, 10, 30, 70, 150 })]
-    public void Resends_to_silent_voters_back_off_further_if_no_client_waits(RegisterOperationKind kind, long[] expected)
+    internal void Resends_to_silent_voters_back_off_further_if_no_client_waits(RegisterOperationKind kind, long[] expected)
     {
         Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(1, "k", kind, new byte[] { 1 })));
         List<long> sentAt = [];

@@ -44,7 +44,7 @@ public sealed class WaitingMembersTests
     [Theory]
     [InlineData(Failure.Types.Code.Unavailable, false)]
     [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
-    public async Task A_member_hears_of_a_failure_only_if_it_may_hold_events(Failure.Types.Code code, bool isTold)
+    internal async Task A_member_hears_of_a_failure_only_if_it_may_hold_events(Failure.Types.Code code, bool isTold)
     {
         var (exclusive, waiting) = (Wait(), _members.WaitAsync("t", new Operation { TopicChange = new() }, _news.Task, default));
         Publish("t");

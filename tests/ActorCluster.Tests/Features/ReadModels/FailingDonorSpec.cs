@@ -76,7 +76,8 @@ public sealed class FailingDonorSpec : FolderTestKit
     private async Task<string> AdoptAsync(Func<string, bool> isSilent, params ReadModelReport[] reports)
     {
         var replica = new FakeReplica(Sys);
-        var topics = new TopicService(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20), TimeProvider.System);
+        var settings = new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20);
+        var topics = new TopicService(replica, new Signals(), settings, TimeProvider.System);
         await topics.PublishAsync("t", Enumerable.Repeat(new Core.Events.NewEvent("", "", "1"u8.ToArray()), 10));
         await topics.ConfigureAsync("t", new TopicOptions { MaxEvents = 5 });
         var models = ModelBench.Declare("""

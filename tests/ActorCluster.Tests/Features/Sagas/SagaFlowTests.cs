@@ -13,7 +13,7 @@ public class SagaFlowTests(SagaHost host)
     private const string Pivot = "{'name':'pay','pivot':true,'action':{'url':'@/pay'}}";
     private const string Go = "{'name':'wait','signal':'go'}";
 
-    private SagasClient Sagas => host.Client.Sagas;
+    private ISagasClient Sagas => host.Client.Sagas;
 
     private string Calls => string.Join(' ', host.Service.Calls.Select(call => call["POST /".Length..]));
 

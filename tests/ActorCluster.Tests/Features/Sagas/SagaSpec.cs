@@ -132,7 +132,7 @@ public class SagaSpec : PatientTestKit
     [InlineData(Failure.Types.Code.Unavailable, false)]
     [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
     [InlineData(Failure.Types.Code.OutcomeUnknown, false)]
-    public async Task A_move_that_is_not_confirmed_is_repeated_or_found_in_the_state(Failure.Types.Code code, bool isApplied)
+    internal async Task A_move_that_is_not_confirmed_is_repeated_or_found_in_the_state(Failure.Types.Code code, bool isApplied)
     {
         sagas.Registry.Register(SagaDefinition.Named("order").Step("reserve", Note("reserved")));
         Assert.Null((await sagas.StartAsync("o-1", "order", "{}")).Failure);

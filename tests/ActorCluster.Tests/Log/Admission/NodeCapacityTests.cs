@@ -257,7 +257,7 @@ public sealed class NodeCapacityTests
     [Theory, Long]
     [InlineData(true, SagaStatus.Completed)]
     [InlineData(false, SagaStatus.Stuck)]
-    public async Task After_its_pivot_a_saga_that_starts_itself_waits_a_while_for_room(bool getsRoom, SagaStatus end)
+    internal async Task After_its_pivot_a_saga_that_starts_itself_waits_a_while_for_room(bool getsRoom, SagaStatus end)
     {
         await using var cluster = await StartOneAsync($"sagas {{ max-unfinished = 2, step-timeout = {(getsRoom ? "5m" : "2s")} }}");
         var sagas = cluster.Nodes[0].Sagas;

@@ -34,7 +34,7 @@ public sealed class PendingMembershipChangesSpec
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.TermNotOpen)]
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.HandingOver)]
     [InlineData(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk)]
-    public void What_was_not_begun_and_may_soon_be_goes_out_again_under_another_name(ChangeOutcome outcome, ChangeRefusal? refusal)
+    internal void What_was_not_begun_and_may_soon_be_goes_out_again_under_another_name(ChangeOutcome outcome, ChangeRefusal? refusal)
     {
         _desk.Take(_request, TimeSpan.Zero);
         var first = Assert.Single(_desk.Forward(N2));

@@ -111,7 +111,7 @@ public sealed class ReadLevelsSpec
     [Theory]
     [InlineData(true, Consistency.Lease)]
     [InlineData(false, Consistency.Linearizable)]
-    public async Task The_answer_says_whether_a_lease_was_enough_and_who_vouched(bool fromLease, Consistency level)
+    internal async Task The_answer_says_whether_a_lease_was_enough_and_who_vouched(bool fromLease, Consistency level)
     {
         var read = new ReadRequest(null, Consistency.Lease);
         _state.ApplyNothing(Id(7, 1));

@@ -26,7 +26,7 @@ public sealed class WriteThrottleTests : PatientTestKit
     [Theory]
     [InlineData(true, Code.TooManyRequests)]
     [InlineData(false, Code.Unavailable)]
-    public async Task A_write_that_has_waited_too_long_is_refused_and_never_reaches_a_leader(bool hasLeader, Code expected)
+    internal async Task A_write_that_has_waited_too_long_is_refused_and_never_reaches_a_leader(bool hasLeader, Code expected)
     {
         new NodeView.RoleWriter(_view).Member = _view.Member with { Leader = hasLeader ? N1 : null };
         var excess = Put(5)[^1];

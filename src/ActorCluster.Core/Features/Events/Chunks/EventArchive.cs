@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Loss;
 
@@ -7,8 +6,7 @@ namespace ActorCluster.Core.Events;
 /// <summary>
 /// Decides which chunks go to disk, and caches those that were read. It is local to a node: no answer depends on where a chunk is.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EventArchive
+internal sealed class EventArchive
 {
     internal const long SmallestChunkBytes = SmallestFileBytes / 256;
 

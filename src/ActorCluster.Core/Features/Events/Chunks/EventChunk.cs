@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using System.Text;
 using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Events.Chunks;
@@ -9,8 +8,7 @@ using ActorCluster.Core.Records;
 namespace ActorCluster.Core.Events;
 
 /// <summary>A file of chunks that never changes. The rules only read it: its content is a function of the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IEventFile
+internal interface IEventFile
 {
     /// <summary>In bytes.</summary>
     long Length { get; }
@@ -38,8 +36,7 @@ internal interface IBatchFile : IEventFile
 }
 
 /// <summary>Where a chunk is on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ChunkPlace(IEventFile File, long Position, int Length)
+internal readonly record struct ChunkPlace(IEventFile File, long Position, int Length)
 {
     /// <summary>Set if the file is a segment of the journal, which has no checksum for a part of an entry.</summary>
     internal uint? Checksum { get; init; }
@@ -56,8 +53,7 @@ public readonly record struct ChunkPlace(IEventFile File, long Position, int Len
 /// event := at type key data parts [message-id traceparent tracestate count (name value)…] [expires-after] [erased-bytes] [form]
 /// </code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EventChunk
+internal sealed class EventChunk
 {
     /// <summary>A chunk ends after so many bytes; with ordinary events it stays off the large object heap.</summary>
     internal const int FullBytes = 64 << 10;

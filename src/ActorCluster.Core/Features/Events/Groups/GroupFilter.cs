@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>Chooses the events of a group. An event must meet every part that is given.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupFilter
+internal sealed record GroupFilter
 {
     /// <summary>The event's type must be one of these. <c>*</c> stands for any characters.</summary>
     public string[] Types { get; init; } = [];

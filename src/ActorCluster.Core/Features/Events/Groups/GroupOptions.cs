@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>How a consumer group treats its members and their failures. Times are milliseconds, at most a day.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupOptions
+internal sealed record GroupOptions
 {
     /// <summary>How long a member may hold an event without acknowledging or extending it.</summary>
     public long RedeliverAfterMs { get; init; } = 30_000;
@@ -48,8 +46,7 @@ public sealed record GroupOptions
 /// Where a group is shown, it is empty unless it is such a name.
 /// </param>
 /// <param name="CloudEvents">Whether the body is a structured CloudEvent.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Webhook(string Url, string Secret, bool CloudEvents = false)
+internal sealed record Webhook(string Url, string Secret, bool CloudEvents = false)
 {
     /// <summary>The only member of a group with a web hook.</summary>
     public const string Member = "webhook";

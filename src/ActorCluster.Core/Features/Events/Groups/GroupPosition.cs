@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Core.Events;
 
 /// <summary>How far a consumer group is.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Group">The group.</param>
 /// <param name="Position">The last offset that it has acknowledged.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GroupPosition(string Topic, string Group, Offset Position)
+internal readonly record struct GroupPosition(string Topic, string Group, Offset Position)
 {
     /// <summary>How many of its dead letters can be redriven.</summary>
     public int DeadLetters { get; init; }

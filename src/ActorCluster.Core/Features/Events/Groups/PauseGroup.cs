@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
@@ -7,8 +6,7 @@ using ActorCluster.Core.Records;
 namespace ActorCluster.Core.Events;
 
 /// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group), IHandCoded
+internal sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group), IHandCoded
 {
     int IHandCoded.Kind => LogKind.PauseGroup;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace ActorCluster.Core.Events;
@@ -6,8 +5,7 @@ namespace ActorCluster.Core.Events;
 /// <summary>Where reading a topic begins. The default is the first event that the topic still has.</summary>
 /// <param name="Kind">How the place is named.</param>
 /// <param name="Value">The offset, or the time in milliseconds since 1970 (UTC).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StartAt(StartKind Kind, long Value = 0)
+internal readonly record struct StartAt(StartKind Kind, long Value = 0)
 {
     /// <summary>The first event that the topic still has.</summary>
     public static StartAt First => default;
@@ -38,8 +36,7 @@ public readonly record struct StartAt(StartKind Kind, long Value = 0)
 }
 
 /// <summary>The kinds of <see cref="StartAt"/>; numbered as in the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StartKind
+internal enum StartKind
 {
     First = 0,
     Last = 1,

@@ -1,12 +1,10 @@
 using System.Buffers.Text;
-using System.ComponentModel;
 using ActorCluster.Core.Events.Groups;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>What can be said of a <see cref="TopicChange"/> without looking at the topic.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopicChangeRules
+internal static class TopicChangeRules
 {
     private const long DayMs = EventRules.MaxRedeliverAfterMs;
     private const int MaxUrlLength = 2000;

@@ -1,31 +1,25 @@
-using System.ComponentModel;
 using ActorCluster.Core.Events.Groups;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>An operation on one topic, other than publishing and the exclusive fetch.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TopicChange(string Topic) : EventOperation;
+internal abstract record TopicChange(string Topic) : EventOperation;
 
 /// <summary>Creates a topic, or replaces its options.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicChange(Topic)
+internal sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicChange(Topic)
 {
     /// <summary>Changes only these options, and keeps the others; null: all.</summary>
     public ChangedOptions? Only { get; init; }
 }
 
 /// <summary>Removes a topic's events, groups and options. Its offsets are never used again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteTopic(string Topic) : TopicChange(Topic);
+internal sealed record DeleteTopic(string Topic) : TopicChange(Topic);
 
 /// <summary>Does what the clock has made due: removes old events, takes back overdue ones, dismisses silent members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MaintainTopic(string Topic) : TopicChange(Topic);
+internal sealed record MaintainTopic(string Topic) : TopicChange(Topic);
 
 /// <summary>An operation on one consumer group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record GroupChange(string Topic, string Group) : TopicChange(Topic)
+internal abstract record GroupChange(string Topic, string Group) : TopicChange(Topic)
 {
     /// <summary>The rule of a change that affects only the group, and whose result is the group's position.</summary>
     internal virtual void ApplyTo(ConsumerGroup group, long nowUnixMs)
@@ -34,24 +28,20 @@ public abstract record GroupChange(string Topic, string Group) : TopicChange(Top
 }
 
 /// <summary>Creates a group at <paramref name="From"/>, or replaces its options and leaves it where it is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group)
+internal sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group)
 {
     /// <summary>Changes only these options, and keeps the others; null: all.</summary>
     public ChangedOptions? Only { get; init; }
 }
 
 /// <summary>Forgets a group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
+internal sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
 
 /// <summary>Moves a group, forwards or back, and fences all its members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SeekGroup(string Topic, string Group, StartAt To) : GroupChange(Topic, Group);
+internal sealed record SeekGroup(string Topic, string Group, StartAt To) : GroupChange(Topic, Group);
 
 /// <summary>Hands a member the next events of its keys. A member joins by asking.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReceiveEvents(string Topic, string Group, string Member, int MaxEvents) : GroupChange(Topic, Group)
+internal sealed record ReceiveEvents(string Topic, string Group, string Member, int MaxEvents) : GroupChange(Topic, Group)
 {
     /// <summary>How long the member may hold them; 0: as the group says.</summary>
     public long RedeliverAfterMs { get; init; }
@@ -85,8 +75,7 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
 }
 
 /// <summary>Says what became of events that a member holds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SettleEvents(
+internal sealed record SettleEvents(
     string Topic, string Group, string Member, long Generation, Settlement Outcome, IReadOnlyList<long> Offsets)
     : GroupChange(Topic, Group)
 {
@@ -107,8 +96,7 @@ public sealed record SettleEvents(
 }
 
 /// <summary>What became of an event; numbered as in the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Settlement
+internal enum Settlement
 {
     /// <summary>It is done.</summary>
     Acknowledge = 0,
@@ -127,21 +115,18 @@ public enum Settlement
 }
 
 /// <summary>A member gives up its keys and events. It changes nothing if the member has another generation; 0 matches any.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaveGroup(string Topic, string Group, string Member, long Generation = 0) : GroupChange(Topic, Group)
+internal sealed record LeaveGroup(string Topic, string Group, string Member, long Generation = 0) : GroupChange(Topic, Group)
 {
     internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.Leave(this);
 }
 
 /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RedriveGroup(string Topic, string Group, IReadOnlyList<long> Offsets, bool Discard = false)
+internal sealed record RedriveGroup(string Topic, string Group, IReadOnlyList<long> Offsets, bool Discard = false)
     : GroupChange(Topic, Group);
 
 /// <summary>The result of a <see cref="TopicChange"/>.</summary>
 /// <param name="Position">The group's position afterwards; zero where there is no group.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicChanged(Offset Position = default) : EventResult
+internal sealed record TopicChanged(Offset Position = default) : EventResult
 {
     /// <summary>Whether the topic or group was created.</summary>
     public bool IsNew { get; init; }
@@ -160,13 +145,11 @@ public sealed record TopicChanged(Offset Position = default) : EventResult
 /// <param name="Generation">The generation in which the member joined; it settles events with it.</param>
 /// <param name="Events">Those of one key are in order.</param>
 /// <param name="RedeliverAfterMs">How long it may hold them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Received(long Generation, IReadOnlyList<DeliveredEvent> Events, long RedeliverAfterMs) : EventResult
+internal sealed record Received(long Generation, IReadOnlyList<DeliveredEvent> Events, long RedeliverAfterMs) : EventResult
 {
     /// <summary>See <see cref="GroupEpochs"/>. 0 without events.</summary>
     internal long Epoch { get; init; }
 }
 
 /// <summary>An event, and how often the group was handed it, from 1.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeliveredEvent(Event Event, int Delivery);
+internal sealed record DeliveredEvent(Event Event, int Delivery);

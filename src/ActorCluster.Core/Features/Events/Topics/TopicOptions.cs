@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Events.Cleanup;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>What a topic keeps. An event is removed as soon as one of the limits says so; by default none is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicOptions
+internal sealed record TopicOptions
 {
     /// <summary>Older events are removed, in milliseconds; 0: no limit.</summary>
     public long MaxAgeMs { get; init; }

@@ -1,15 +1,12 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>Questions that <see cref="EventStore.Ask(EventQuery)"/> answers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record EventQuery : Query;
+internal abstract record EventQuery : Query;
 
 /// <summary>Asks for <see cref="TopicStatuses"/>: of one topic, which must exist, or of all.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicStatusQuery(string? Topic = null) : EventQuery
+internal sealed record TopicStatusQuery(string? Topic = null) : EventQuery
 {
     /// <summary>Of all: only those whose names begin with this.</summary>
     public string Prefix { get; init; } = "";
@@ -22,8 +19,7 @@ public sealed record TopicStatusQuery(string? Topic = null) : EventQuery
 }
 
 /// <summary>Topics, ordered by name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryResult;
+internal sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryResult;
 
 /// <summary>What a topic holds.</summary>
 /// <param name="Topic">Its name.</param>
@@ -32,8 +28,7 @@ public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryRes
 /// <param name="Bytes">Of its events' data, types, keys, IDs and headers.</param>
 /// <param name="Groups">The names of its groups.</param>
 /// <param name="Options">What it keeps.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicStatus(
+internal sealed record TopicStatus(
     string Topic, long FirstOffset, long LastOffset, long Bytes, IReadOnlyList<string> Groups, TopicOptions Options)
 {
     /// <summary>How many events it has.</summary>
@@ -59,12 +54,10 @@ public sealed record TopicStatus(
 /// <param name="FirstOffset">Its first record, in the topic's own offsets.</param>
 /// <param name="Since">When it began.</param>
 /// <param name="TimesOutAt">When the cluster aborts it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenTransaction(string Id, long FirstOffset, DateTimeOffset Since, DateTimeOffset TimesOutAt);
+internal sealed record OpenTransaction(string Id, long FirstOffset, DateTimeOffset Since, DateTimeOffset TimesOutAt);
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery
+internal sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery
 {
     /// <summary>Of all: only those whose names begin with this.</summary>
     public string Prefix { get; init; } = "";
@@ -77,8 +70,7 @@ public sealed record GroupStatusQuery(string Topic, string? Group = null) : Even
 }
 
 /// <summary>Groups, ordered by name, and their topic's last offset.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Last) : QueryResult;
+internal sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Last) : QueryResult;
 
 /// <summary>Where a consumer group stands.</summary>
 /// <param name="Group">Its name.</param>
@@ -89,8 +81,7 @@ public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Las
 /// <param name="Members">Ordered by name.</param>
 /// <param name="Delivery">What keeps an exclusive fetch waiting.</param>
 /// <param name="Options">With the name of the dead-letter topic, and without the web hook's secret.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupStatus(
+internal sealed record GroupStatus(
     string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberStatus> Members,
     GroupDelivery? Delivery, GroupOptions Options)
 {
@@ -115,24 +106,19 @@ public sealed record GroupStatus(
 /// <param name="Failures">How many attempts have failed.</param>
 /// <param name="Reason">Why the last one has.</param>
 /// <param name="RetryAt">When its pause ends; null if it is held, ready, or a dead letter that blocks its key.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FailingEvent(long Offset, int Failures, string Reason, DateTimeOffset? RetryAt);
+internal sealed record FailingEvent(long Offset, int Failures, string Reason, DateTimeOffset? RetryAt);
 
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GroupMemberStatus(string Member, long Generation, int Held);
+internal sealed record GroupMemberStatus(string Member, long Generation, int Held);
 
 /// <summary>Asks for the offset that a start stands for now.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetQuery(string Topic, StartAt Start) : EventQuery;
+internal sealed record OffsetQuery(string Topic, StartAt Start) : EventQuery;
 
 /// <summary>The answer to an <see cref="OffsetQuery"/>, with the first offset that the topic still has.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OffsetResult(Offset Offset, Offset First) : QueryResult;
+internal sealed record OffsetResult(Offset Offset, Offset First) : QueryResult;
 
 /// <summary>Asks when a member's next <see cref="ReceiveEvents"/> is worth an entry of the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery
+internal sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery
 {
     /// <summary>Whether the query is rejected if the member's next event is lost.</summary>
     internal bool FailsAtLoss { get; init; }
@@ -140,8 +126,7 @@ public sealed record ReceiveDueQuery(string Topic, string Group, string Member) 
 
 /// <param name="AtUnixMs">0: at once; <see cref="long.MaxValue"/>: not before the topic changes.</param>
 /// <param name="Generation">The member's; 0 if it is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
+internal sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 {
     /// <summary>A delivery whose answer is lost would make its events dead letters.</summary>
     public bool HasOneAttempt { get; init; }
@@ -169,21 +154,17 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 }
 
 /// <summary>Asks in which deliveries a member holds some events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HeldDeliveriesQuery(string Topic, string Group, string Member, IReadOnlyList<long> Offsets) : EventQuery;
+internal sealed record HeldDeliveriesQuery(string Topic, string Group, string Member, IReadOnlyList<long> Offsets) : EventQuery;
 
 /// <summary>The <see cref="DeliveredEvent.Delivery"/> for each offset of the query; 0 if the member does not hold it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HeldDeliveries(IReadOnlyList<int> Deliveries) : QueryResult;
+internal sealed record HeldDeliveries(IReadOnlyList<int> Deliveries) : QueryResult;
 
 /// <summary>Asks what the leader has to do for topics.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicDutiesQuery : EventQuery;
+internal sealed record TopicDutiesQuery : EventQuery;
 
 /// <param name="Maintenance">When each topic that waits for the clock needs a <see cref="MaintainTopic"/>.</param>
 /// <param name="Webhooks">The groups whose events are pushed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
+internal sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
     : QueryResult
 {
     /// <summary>In the reason of a failed attempt, marks a long pause that a web hook has asked for.</summary>
@@ -200,17 +181,14 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 }
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs)
+internal sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs)
 {
     /// <inheritdoc cref="Groups.ReusedOffsets.AfterUnixMs"/>
     internal long? ReusesOffsetsAfterUnixMs { get; init; }
 }
 
 /// <summary>Asks for the web hook of one group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebhookQuery(string Topic, string Group) : EventQuery;
+internal sealed record WebhookQuery(string Topic, string Group) : EventQuery;
 
 /// <summary>The answer to a <see cref="WebhookQuery"/>; null if the group has no web hook, or does not exist.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebhookResult(WebhookGroup? Group) : QueryResult;
+internal sealed record WebhookResult(WebhookGroup? Group) : QueryResult;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorCluster.Client;
 using ActorCluster.Core;
 using ActorCluster.Peers;
@@ -12,8 +11,7 @@ namespace ActorCluster.ReadModels;
 /// Shows and controls the read models of all members. Each call can throw <see cref="ActorClusterException"/>, with the code not_found,
 /// conflict or unavailable. Safe for use by many threads at once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadModelControls
+internal sealed class ReadModelControls
 {
     private static readonly TimeSpan ReportWithin = ModelQuestion.Question.Timeout;
     private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);

@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using ActorCluster.ReadModels.Queries;
 
 namespace ActorCluster.ReadModels;
@@ -8,8 +7,7 @@ namespace ActorCluster.ReadModels;
 /// <param name="Columns">Their names.</param>
 /// <param name="Rows">Each value a string, a long, a double, a byte[] or null; with PostgreSQL also a decimal.</param>
 /// <param name="IsTruncated">There are more rows than were asked for.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IReadOnlyList<object?>> Rows, bool IsTruncated)
+internal sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IReadOnlyList<object?>> Rows, bool IsTruncated)
 {
     /// <summary>The read on which the rows rest: they show all events that it could see. Null for a database without its node.</summary>
     public ReadAnswer? Proof { get; init; }

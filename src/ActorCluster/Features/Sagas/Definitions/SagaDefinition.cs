@@ -108,7 +108,7 @@ public sealed partial record SagaDefinition
     public string Name { get; }
 
     /// <summary>In the order in which they are done.</summary>
-    public IReadOnlyList<SagaStep> Steps { get; private init; } = [];
+    internal IReadOnlyList<SagaStep> Steps { get; private init; } = [];
 
     /// <summary>The topic that hears of sagas started, completed, compensated and stuck; null for none.</summary>
     public string? Topic { get; private init; }

@@ -11,7 +11,7 @@ using ActorCluster.Settings;
 namespace ActorCluster.Sagas;
 
 /// <summary>The saga definitions that this node knows, by name and version. Safe for use by many threads at once.</summary>
-public sealed class SagaRegistry
+internal sealed class SagaRegistry
 {
     private const int MaxParsed = 256;
     private const int MaxParsedBytes = 4 << 20;

@@ -8,7 +8,7 @@ namespace ActorCluster.Sagas;
 /// <param name="Name">Its name.</param>
 /// <param name="Action">What it does. Of a step that waits, or writes to the cluster itself, it cannot be called.</param>
 /// <param name="Compensation">What undoes it; null where there is nothing to undo.</param>
-public sealed record SagaStep(
+internal sealed record SagaStep(
     string Name, [property: JsonIgnore] SagaStepAction Action, [property: JsonIgnore] SagaStepAction? Compensation)
 {
     /// <summary>Stands for an action or a compensation that is an entry of the log.</summary>

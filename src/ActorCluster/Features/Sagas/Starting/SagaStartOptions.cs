@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorCluster.Sagas;
 
 /// <summary>How a saga is started. A repeated start of the same saga keeps the options of the first one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SagaStartOptions
+internal sealed record SagaStartOptions
 {
     /// <summary>No step begins before this time; null: at once.</summary>
     public DateTimeOffset? StartAt { get; init; }

@@ -45,7 +45,7 @@ public sealed class SagaDefinition<TState>
         : throw new InvalidOperationException($"saga definition '{_definition.Name}' needs services: give it to AddSaga without Build");
 
     /// <summary>The state of a saga of this definition, as far as it has come.</summary>
-    public TState StateOf(SagaState saga) => Fold(SagaAttempt.ContextOf(saga, compensating: true));
+    internal TState StateOf(SagaState saga) => Fold(SagaAttempt.ContextOf(saga, compensating: true));
 
     /// <summary>Adds a step.</summary>
     public SagaDefinition<TState> Step(string name, SagaAction<TState> action, SagaCompensation<TState>? compensation = null)

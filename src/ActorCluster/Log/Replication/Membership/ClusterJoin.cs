@@ -7,12 +7,12 @@ namespace ActorCluster;
 /// <summary>Asks a cluster for its members, until a majority of it has confirmed the answer.</summary>
 /// <param name="settings">The joining node's settings; <see cref="NodeSettings.Join"/> names the members to ask.</param>
 /// <param name="cancellationToken">Cancelled when the node stops.</param>
-public delegate Task<KnownCluster> MemberLookup(NodeSettings settings, CancellationToken cancellationToken);
+internal delegate Task<KnownCluster> MemberLookup(NodeSettings settings, CancellationToken cancellationToken);
 
 /// <summary>A cluster's members and ID, as confirmed by a majority.</summary>
 /// <param name="Members">Its members.</param>
 /// <param name="ClusterId">Its ID in their journals; 0 if an early version created it, which did not write one.</param>
-public sealed record KnownCluster(Configuration Members, ulong ClusterId);
+internal sealed record KnownCluster(Configuration Members, ulong ClusterId);
 
 /// <summary>Joins a node with empty data to an existing cluster, as the learner that was added under its name.</summary>
 internal static class ClusterJoin

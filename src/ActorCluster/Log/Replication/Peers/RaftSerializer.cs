@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -14,8 +13,7 @@ namespace ActorCluster.Raft;
 /// <summary>
 /// Serializes messages between members compactly: the envelopes of their roles, membership changes, and bootstrap messages.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string PeerManifest = "M";
     private const string ChangeManifest = "C";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -16,8 +15,7 @@ namespace ActorCluster.Raft;
 /// Serializes the journal's events: a version byte, a checksum (CRC-32C, four bytes, little-endian) of the rest, then the event. An event
 /// that is damaged or of a later version is refused; for a damaged one, the error says which event it is.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IBufferSerializer
+internal sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IBufferSerializer
 {
     private const string JoinedManifest = "J";
     private const string StartedManifest = "B";

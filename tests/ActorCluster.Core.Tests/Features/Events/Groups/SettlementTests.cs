@@ -10,7 +10,7 @@ public sealed class SettlementTests
     [Theory]
     [InlineData(Settlement.Acknowledge)]
     [InlineData(Settlement.Extend)]
-    public void A_member_that_holds_none_of_the_offsets_gets_a_conflict(Settlement outcome)
+    internal void A_member_that_holds_none_of_the_offsets_gets_a_conflict(Settlement outcome)
     {
         _bus.Publish("x", "x");
         _bus.Take("a");

@@ -52,7 +52,7 @@ public sealed class StreamChecksTests
     [InlineData(1, null)]
     [InlineData(1000, null)]
     [InlineData(1001, RejectionReason.Invalid)]
-    public void The_name_of_a_snapshot_has_1_to_1000_characters(int length, RejectionReason? reason)
+    internal void The_name_of_a_snapshot_has_1_to_1000_characters(int length, RejectionReason? reason)
     {
         var save = new SaveStreamSnapshot("t", "k", 1, SnapshotOf(new string('n', length), version: 1));
 

@@ -10,7 +10,7 @@ public sealed class GuardedOutputsTests(SagaHost host)
     [Theory]
     [InlineData("small", SagaStatus.Completed, "")]
     [InlineData("large", SagaStatus.Compensated, "the output of step 'large' was too large to keep")]
-    public async Task A_step_fails_only_if_it_reads_an_output_that_was_dropped(string read, SagaStatus status, string error)
+    internal async Task A_step_fails_only_if_it_reads_an_output_that_was_dropped(string read, SagaStatus status, string error)
     {
         var saga = await host.Node.RunAsync(SagaDefinition.Named(Guid.NewGuid().ToString("N"))
             .Step("small", (_, _) => Task.FromResult("1"))

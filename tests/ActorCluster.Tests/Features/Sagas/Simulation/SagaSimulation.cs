@@ -51,8 +51,17 @@ public sealed class SagaSimulation
         _registry.Register(Draw(Limited, "plain", hasPivot: false).WithLimit(Limit).WithLimitPerKey(1, context => context.Input));
     }
 
+    /// <summary>Runs several seeds, and counts their sagas by status. Of a single seed, it shows each saga.</summary>
+    public static IEnumerable<string> Report(int firstSeed, int seeds)
+    {
+        var sagas = Enumerable.Range(firstSeed, seeds).SelectMany(seed => Run(seed));
+        return seeds == 1
+            ? sagas.Select(saga => SagaJson.Of(saga).ToJsonString())
+            : sagas.CountBy(saga => saga.Status).Select(count => $"{count.Value:N0} {count.Key}");
+    }
+
     /// <summary>The sagas at the end of a run. A broken invariant throws, and names the seed.</summary>
-    public static IReadOnlyList<SagaState> Run(int seed, SagaBug bug = SagaBug.None)
+    internal static IReadOnlyList<SagaState> Run(int seed, SagaBug bug = SagaBug.None)
     {
         IReadOnlyList<SagaState> sagas = [];
         SeededThread.Run(seed, random => sagas = new SagaSimulation(random, bug, hasFewActors: seed % 3 == 0).Play());

@@ -44,7 +44,7 @@ public sealed class ParallelChangesTests(SagaHost host)
     [Theory]
     [InlineData(true, SagaStatus.Completed)]
     [InlineData(false, SagaStatus.Compensated)]
-    public async Task A_signal_may_add_to_the_change_beside_it_but_not_replace_it(bool adds, SagaStatus status)
+    internal async Task A_signal_may_add_to_the_change_beside_it_but_not_replace_it(bool adds, SagaStatus status)
     {
         var definition = Begun.Parallel(both => both.Step("a", Hold(10), Release)
             .WaitForSignal("tip").Receiving<int>((cart, tip) => cart with { Total = tip + (adds ? cart.Total : 0) }));
