@@ -15,7 +15,6 @@ public sealed partial class AtomicCommit
     /// <summary>
     /// Forgets a stream, as <see cref="IStreamsClient.ForgetAsync"/> does. In a handler, that can be the stream of its own event. The
     /// commit cannot also append to the stream. A workflow's commit cannot forget: call <c>ForgetAsync</c> in an activity.
-    /// Nodes of release 0.9 refuse the commit.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="key">The key.</param>

@@ -206,7 +206,7 @@ public sealed partial class AtomicCommit
     /// </param>
     public AtomicCommit StartSaga(string definition, object? input = null, string? id = null) => StartSaga(definition, input, id, default);
 
-    /// <summary>Starts a saga in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
+    /// <summary>Starts a saga in a trace other than the commit's, as an outbox does.</summary>
     /// <inheritdoc cref="StartSaga(string, object?, string?)" path="/param"/>
     public AtomicCommit StartSaga(string definition, object? input, string? id, ActivityContext trace)
     {
@@ -234,14 +234,14 @@ public sealed partial class AtomicCommit
     public AtomicCommit StartWorkflow(string name, object? input = null, string? id = null, string? version = null) =>
         StartWorkflow(name, input, id, version, default);
 
-    /// <summary>Starts a workflow in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
+    /// <summary>Starts a workflow in a trace other than the commit's, as an outbox does.</summary>
     /// <inheritdoc cref="StartWorkflow(string, object?, string?, string?)" path="/param"/>
     public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace) =>
         StartWorkflow(name, input, id, version, trace, HeadersOfParts?.Invoke()?.PassedOn);
 
     /// <summary>
     /// Starts a workflow under an ID that may have served before. An instance of the same workflow that has ended without a problem is
-    /// replaced, with its history. Any other is a conflict, unless the whole commit is a repeat. All nodes need release 0.11.
+    /// replaced, with its history. Any other is a conflict, unless the whole commit is a repeat.
     /// </summary>
     /// <param name="name">The workflow's name.</param>
     /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
@@ -292,7 +292,7 @@ public sealed partial class AtomicCommit
 
     /// <summary>
     /// Raises an external event in a workflow instance. If that is missing or has ended, the event is dropped, and the rest of the commit
-    /// is applied. Nodes of release 0.10 refuse the commit.
+    /// is applied.
     /// </summary>
     /// <inheritdoc cref="RaiseEvent" path="/param"/>
     public AtomicCommit RaiseEventIfRunning(string instanceId, string name, object? data = null) =>
@@ -300,7 +300,7 @@ public sealed partial class AtomicCommit
 
     /// <summary>
     /// Cancels a workflow instance and its children, as an operator does: their compensations run. An instance that does not exist or has
-    /// ended is passed over. Nodes of release 0.9 refuse the commit.
+    /// ended is passed over.
     /// </summary>
     /// <param name="instanceId">The instance's ID.</param>
     /// <param name="reason">Appears in the instance's status; null for none.</param>

@@ -75,14 +75,7 @@ internal sealed class CommitOrigins
 
     private static async Task<string> DefaultSpaceAsync(ClusterCalls calls, CancellationToken cancellation)
     {
-        try
-        {
-            var response = await calls.GetAsync($"{UsableSpaces.Path}?match={SpaceScope.Default}", cancellation).ConfigureAwait(false);
-            return response.Read<UsableSpaces>().DefaultSpace;
-        }
-        catch (ActorClusterException older) when (older.Code == ErrorCodes.NotFound)
-        {
-            return SpaceScope.Default; // A node of release 0.6 does not tell.
-        }
+        var response = await calls.GetAsync($"{UsableSpaces.Path}?match={SpaceScope.Default}", cancellation).ConfigureAwait(false);
+        return response.Read<UsableSpaces>().DefaultSpace;
     }
 }

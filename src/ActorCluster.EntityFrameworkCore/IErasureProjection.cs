@@ -5,7 +5,7 @@ namespace ActorCluster.EntityFrameworkCore;
 
 /// <summary>
 /// Lets a projection remove its copies of a stream that was erased or forgotten. Implement it beside <c>IDbProjection</c>, and store
-/// <see cref="StreamErasure.HashOf"/> of each event's key with the rows. It needs nodes of release 0.10.
+/// <see cref="StreamErasure.HashOf"/> of each event's key with the rows.
 /// </summary>
 /// <typeparam name="TContext">The application's context.</typeparam>
 public interface IErasureProjection<in TContext>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
+using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
 
 namespace ActorCluster.Tests.Client;
 
@@ -32,7 +33,7 @@ public sealed class ClusterClientTests
     [Fact]
     public async Task A_write_is_repeated_if_the_node_says_that_nothing_was_done()
     {
-        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.Refuse(14, "etcdserver: no leader", "no leader was known for 5 s"));
+        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.NoLeader);
         await using var well = await ScriptedNode.StartAsync(ScriptedNode.PutAsync);
         await using var cluster = new ActorClusterClient($"{cut.Address},{well.Address}");
         Assert.Equal(7, await cluster.Keys.PutAsync("k", "v"));
@@ -57,12 +58,11 @@ public sealed class ClusterClientTests
     [Fact]
     public async Task A_member_rejoins_only_at_its_start_and_after_a_lost_answer()
     {
-        var none = ScriptedNode.Json(200, """{"generation": 1, "redeliverAfterMs": 30000, "events": []}""");
-        await using var node = await ScriptedNode.StartAsync(
-            none, ScriptedNode.Json(503, NoLeader), ScriptedNode.Lose, ScriptedNode.Json(400, """{"error": "end", "code": "invalid"}"""));
+        var none = ScriptedNode.Received(hasLeader: true);
+        await using var node = await ScriptedNode.StartAsync(none, ScriptedNode.NoLeader, ScriptedNode.Lose, ScriptedNode.Refuse(3, "end"));
         await using var cluster = new ActorClusterClient(node.Address);
         await Assert.ThrowsAsync<ActorClusterException>(async () => await cluster.Topics.ReceiveAsync("t", "g").FirstAsync());
-        Assert.Equal([true, false, false, true], node.Calls.Take(4).Select(call => call.Contains("\"rejoin\":true")));
+        Assert.Equal([true, false, false, true], node.Calls.Take(4).Select(call => call.Contains("\"rejoin\": true")));
     }
 
     [Fact]
@@ -82,7 +82,8 @@ public sealed class ClusterClientTests
     public async Task A_write_whose_outcome_is_unknown_is_not_repeated()
     {
         await using var node = await ScriptedNode.StartAsync(
-            ScriptedNode.Lose, ScriptedNode.Refuse(14, "etcdserver: request timed out", "the command was not confirmed within 5 s"));
+            ScriptedNode.Lose,
+            ScriptedNode.Refuse(14, "etcdserver: request timed out", "the command was not confirmed within 5 s", ErrorCodes.OutcomeUnknown));
         await using var cluster = new ActorClusterClient(node.Address);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.Keys.PutAsync("k", "v"));
         var late = await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.Keys.PutIfNewAsync("k", "v"));
@@ -94,7 +95,7 @@ public sealed class ClusterClientTests
     public async Task An_event_is_published_once_or_the_caller_is_told()
     {
         await using var node = await ScriptedNode.StartAsync(
-            ScriptedNode.Json(503, NoLeader), ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""), ScriptedNode.Lose);
+            ScriptedNode.NoLeader, ScriptedNode.Messages(new PublishResponse { FirstOffset = 1, LastOffset = 1 }), ScriptedNode.Lose);
         await using var cluster = new ActorClusterClient(node.Address);
         Assert.Equal(1, await cluster.Topics.PublishAsync("t", new NewEvent("a", "b", "1")));
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.Topics.PublishAsync("t", new NewEvent("a", "b", "1")));
@@ -189,8 +190,12 @@ public sealed class ClusterClientTests
     [Fact]
     public async Task A_subscription_goes_on_at_the_next_endpoint_behind_the_last_whole_event()
     {
-        await using var first = await ScriptedNode.StartAsync(ScriptedNode.Stream($"{Frame(3)}{Frame(4)}{Frame(5)[..20]}"));
-        await using var second = await ScriptedNode.StartAsync(ScriptedNode.Stream($": still here\n\n{Frame(5)}"));
+        await using var first = await ScriptedNode.StartAsync(async context =>
+        {
+            await ScriptedNode.Subscription("a", 3, 4)(context);
+            await context.Response.Body.WriteAsync(new byte[] { 0, 0, 0, 0, 9, 0x0A });
+        });
+        await using var second = await ScriptedNode.StartAsync(ScriptedNode.Subscription("a", 5));
         await using var cluster = new ActorClusterClient($"{first.Address},{second.Address}");
         List<long> offsets = [];
         await foreach (var each in cluster.Topics.SubscribeAsync("t", from: 3))
@@ -203,8 +208,8 @@ public sealed class ClusterClientTests
         }
 
         Assert.Equal([3, 4, 5], offsets);
-        Assert.Equal("GET /v1/topics/t/events?from=3", first.Calls.Single());
-        Assert.Equal("GET /v1/topics/t/events?from=5", second.Calls.Single());
+        Assert.Contains("\"fromOffset\": \"3\"", first.Calls.Single());
+        Assert.Contains("\"fromOffset\": \"5\"", second.Calls.Single());
     }
 
     [Theory]
@@ -330,8 +335,6 @@ public sealed class ClusterClientTests
     }
 
     private static string Closed() => $"127.0.0.1:{LocalCluster.FreePorts(1)[0]}";
-
-    private static string Frame(int offset) => $"id: {offset}\ndata: {Body(offset)}\n\n";
 
     private static string Body(int offset) =>
         JsonSerializer.Serialize(new { offset, at = DateTimeOffset.UnixEpoch, type = "placed", key = "a", data = new { n = offset } });

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Routing;
 using ActorCluster.Tests.Harness;
@@ -124,7 +125,7 @@ public sealed class LeaderRoutingTests : IAsyncLifetime
         _client = new(new ClusterCalls(endpoints, TimeSpan.Zero, Credentials.None, followsLeaders: true, clock: clock));
         await WhenAtLeaderAsync();
         using var givingUp = new CancellationTokenSource();
-        _responses[Leader] = call => call.Request.Path == "/v1/commit"
+        _responses[Leader] = call => call.Request.Path == CommitCall.Method
             ? Task.Delay(Timeout.Infinite, call.RequestAborted)
             : ScriptedNode.PutAsync(call);
         var held = _client.CommitAsync(new AtomicCommit().Put("k", "v"), givingUp.Token);

@@ -21,15 +21,4 @@ public sealed class MalformedResponseTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Keys.PutAsync("k", "v"));
         await Assert.ThrowsAsync<ActorClusterException>(() => client.Keys.GetAsync("k"));
     }
-
-    [Theory]
-    [InlineData("data: hello\n\n")]
-    [InlineData("data: {}\n\n")]
-    public async Task A_malformed_event_ends_the_subscription(string stream)
-    {
-        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Stream(stream));
-        using var client = new ActorClusterClient(node.Address);
-        var failure = await Assert.ThrowsAsync<ActorClusterException>(() => client.Topics.SubscribeAsync("t").FirstAsync().AsTask());
-        Assert.Equal(ErrorCodes.Internal, failure.Code);
-    }
 }

@@ -109,11 +109,8 @@ public sealed class SlowNodeTests
     [Fact]
     public async Task A_sharing_member_leaves_a_node_that_knows_no_leader()
     {
-        const string Group = """{"generation": 1, "redeliverAfterMs": 30000, """;
-        await using var cut = await ScriptedNode.StartAsync(
-            ScriptedNode.Json(200, Group + """ "events": [], "noLeader": true}"""), ScriptedNode.Json(400, "{}"));
-        await using var well =
-            await ScriptedNode.StartAsync(ScriptedNode.Json(200, Group + OneEvent[1..].Replace("}]", ", \"delivery\": 1}]")));
+        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.Received(hasLeader: false), ScriptedNode.Json(400, "{}"));
+        await using var well = await ScriptedNode.StartAsync(ScriptedNode.Received(hasLeader: true, 1));
         using var client = new ActorClusterClient($"{cut.Address},{well.Address}");
         Assert.Equal(1, (await client.Topics.ReceiveAsync("t", "g").FirstAsync()).Offset);
     }
@@ -137,7 +134,9 @@ public sealed class SlowNodeTests
         var firstCall = new Lazy<Func<HttpContext, Task>>(() =>
         {
             deadline.CancelAfter(TimeSpan.FromSeconds(1));
-            return ScriptedNode.Json(200, NoEvents.Replace("}", ", \"noLeader\": true}"));
+            return isExclusive
+                ? ScriptedNode.Json(200, NoEvents.Replace("}", ", \"noLeader\": true}"))
+                : ScriptedNode.Received(hasLeader: false);
         });
         await using var node = await ScriptedNode.StartAsync(context => firstCall.Value(context));
         using var client = new ActorClusterClient(node.Address);
@@ -149,11 +148,11 @@ public sealed class SlowNodeTests
     [Fact]
     public async Task A_repeated_receive_hardly_waits_so_that_its_success_ends_the_failure()
     {
-        var busy = ScriptedNode.Json(429, $$"""{"error": "busy", "code": "{{ErrorCodes.TooManyRequests}}"}""");
-        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, NoEvents), busy, ScriptedNode.Json(400, "{}"));
+        var busy = ScriptedNode.Refuse(8, "busy", code: ErrorCodes.TooManyRequests);
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Received(hasLeader: true), busy, ScriptedNode.Json(400, "{}"));
         using var client = new ActorClusterClient(node.Address);
         await Assert.ThrowsAnyAsync<ActorClusterException>(async () => await client.Topics.ReceiveAsync("t", "g").FirstAsync());
-        Assert.Contains("\"waitMs\":1,", node.Calls.ElementAt(2));
+        Assert.Contains("\"waitMs\": \"1\"", node.Calls.ElementAt(2));
     }
 
     [Fact]

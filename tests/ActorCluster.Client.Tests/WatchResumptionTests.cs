@@ -41,8 +41,8 @@ public sealed class WatchResumptionTests
     [Fact]
     public async Task A_subscription_goes_on_in_its_cluster_and_fails_in_one_that_was_restored()
     {
-        await using var node =
-            await ScriptedNode.StartAsync(ScriptedNode.EventOf("a", 1), ScriptedNode.EventOf("a", 2), ScriptedNode.EventOf("b", 3));
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Subscription("a", 1), ScriptedNode.Subscription("a", 2), ScriptedNode.Subscription("b", 3));
         using var client = new ActorClusterClient(node.Address);
         await using var events = client.Topics.SubscribeAsync("t").GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync() && await events.MoveNextAsync());
@@ -53,7 +53,7 @@ public sealed class WatchResumptionTests
     [Fact]
     public async Task A_watch_waits_for_a_leader_beyond_the_time_for_retries()
     {
-        var noLeader = ScriptedNode.Refuse(14, "etcdserver: no leader");
+        var noLeader = ScriptedNode.NoLeader;
         await using var node = await ScriptedNode.StartAsync(Answer(First, []), noLeader, noLeader, noLeader, Answer(First, Change(8)));
         using var client = new ActorClusterClient(node.Address, retryFor: TimeSpan.FromMilliseconds(1));
         Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);
@@ -63,7 +63,7 @@ public sealed class WatchResumptionTests
     public async Task A_watch_that_has_long_waited_for_a_leader_survives_a_restart_of_its_node()
     {
         // The pauses between so many attempts add up to more than the time for retries.
-        var noLeader = Enumerable.Repeat(ScriptedNode.Refuse(14, "etcdserver: no leader"), 15);
+        var noLeader = Enumerable.Repeat(ScriptedNode.NoLeader, 15);
         await using var node = await ScriptedNode.StartAsync([Answer(First, []), .. noLeader, ScriptedNode.Lose, Answer(First, Change(8))]);
         using var client = new ActorClusterClient(node.Address, retryFor: TimeSpan.FromSeconds(5));
         Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);

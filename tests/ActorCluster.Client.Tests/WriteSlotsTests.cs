@@ -46,7 +46,7 @@ public sealed class WriteSlotsTests
     [Fact]
     public async Task A_commit_waits_for_a_slot_only_if_it_adds_data()
     {
-        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(409, """{"code":"conflict","error":"no such key"}"""));
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Refuse(9, "no such key", code: ErrorCodes.Conflict));
         using var client = new ActorClusterClient(node.Address);
         using var givingUp = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         for (var i = 0; i < WriteSlots.SmallSlots; i++)

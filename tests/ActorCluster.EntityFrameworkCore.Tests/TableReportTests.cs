@@ -42,21 +42,6 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
         Assert.Empty(Log.Lines);
     }
 
-    [Fact]
-    public async Task A_node_of_release_0_8_refuses_the_reports_and_the_application_stays_healthy()
-    {
-        var earlier = new WithoutReports(_node.CreateTransport());
-        using var client = new ActorClusterClient(new ClusterCalls(earlier, ClusterCalls.RetryTime(null)) { FollowsScope = true });
-        await Cluster.Topics.PublishAsync(Topic, [Placed(1)]);
-        var app = await StartAsync(AddSales, client);
-        await app.Projections.WaitAsync("sales");
-        await earlier.Refused.Task.WaitAsync(LocalCluster.Patience);
-
-        Assert.Equal(HealthStatus.Healthy, (await app.HealthAsync()).Status);
-        await StopAllAsync();
-        Assert.Empty(Log.Lines);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -114,21 +99,4 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
 
     private Task WaitForAsync(Func<TableReply, bool> holds) => Eventually.HoldsAsync("the node shows the projection", async () =>
         (await Calls.GetAsync(TableList.Path, default)).Read<TableList>().Tables.Any(table => table.Topic == Topic && holds(table)));
-
-    private sealed class WithoutReports(HttpMessageHandler inner) : DelegatingHandler(inner)
-    {
-        public TaskCompletionSource Refused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            if (!request.RequestUri!.AbsolutePath.Contains("/tables/", StringComparison.Ordinal))
-            {
-                return base.SendAsync(request, cancellationToken);
-            }
-
-            Refused.TrySetResult();
-            var body = new StringContent("""{"error":"there is no route","code":"not_found"}""", null, "application/json");
-            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound) { Content = body });
-        }
-    }
 }

@@ -210,20 +210,6 @@ public sealed class LongLifeTests
         });
     });
 
-    [Fact]
-    public async Task A_held_log_format_stalls_a_wait_with_the_cause()
-    {
-        await using var host = await ActorClusterTestHost.StartAsync(services => services
-            .AddActorCluster(node => node.Hocon = "actorcluster.hold-log-format = on")
-            .AddActorClusterService("desks", ReleaseDefaults.V0_10)
-            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => context.WaitUntilAsync<Shelf>("tea", _ => true))));
-        await host.Cluster.CommitAsync(new AtomicCommit().StartWorkflow("flow", id: "a").RaiseEventIfRunning("missing", Paid, 1));
-
-        var stuck = await Assert.ThrowsAsync<WorkflowStuckException>(() => host.Clock.SettleAsync());
-
-        Assert.Contains("its wait for a state cannot begin: this needs log format 11", stuck.Message);
-    }
-
     private static bool IsFilled(Shelf? shelf) => shelf is not null;
 
     private static Task<ActorClusterTestHost> StartAsync(ReleaseDefaults defaults) => ActorClusterTestHost.StartAsync(services => services

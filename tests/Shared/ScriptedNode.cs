@@ -1,19 +1,24 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ActorCluster.Client.Topics.Publishing;
+using System.Text;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Batching;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Tests.Client;
 
 /// <summary>A server that answers as a node could, in an order that the test decides. The last answer is given again and again.</summary>
 internal sealed class ScriptedNode : IAsyncDisposable
 {
+    private const int FrameHeaderBytes = 5;
+
     private readonly WebApplication _web;
     private readonly Func<HttpContext, Task>[] _answers;
     private int _taken;
@@ -43,9 +48,14 @@ internal sealed class ScriptedNode : IAsyncDisposable
         return node;
     }
 
-    /// <summary>An answer of the HTTP interface.</summary>
+    /// <summary>An answer of the HTTP interface. A success also fits the acknowledgement that a member then sends over gRPC.</summary>
     public static Func<HttpContext, Task> Json(int status, string body) => context =>
     {
+        if (status == 200 && context.Request.Path == TopicMethods.Acknowledge)
+        {
+            return Messages(new P.AcknowledgeResponse())(context);
+        }
+
         context.Response.StatusCode = status;
         context.Response.ContentType = "application/json";
         return context.Response.WriteAsync(body);
@@ -59,15 +69,39 @@ internal sealed class ScriptedNode : IAsyncDisposable
             $$"""id: {{offset}}{{'\n'}}data: {"offset":{{offset}},"at":"2030-01-31T12:00:00Z","type":"","key":"","data":1}{{"\n\n"}}""");
     };
 
-    /// <summary>A call of etcd's interface that fails.</summary>
-    public static Func<HttpContext, Task> Refuse(int status, string message, string detail = "") => context =>
+    /// <summary>A gRPC call that fails. A proxy names no <paramref name="code"/>.</summary>
+    public static Func<HttpContext, Task> Refuse(int status, string message, string detail = "", string? code = null) => context =>
     {
         context.Response.ContentType = "application/grpc";
         context.Response.Headers["grpc-status"] = $"{status}";
         context.Response.Headers["grpc-message"] = message;
         context.Response.Headers["actorcluster-detail"] = detail;
+        context.Response.Headers[FailureCodes.Header] = code;
         return Task.CompletedTask;
     };
+
+    /// <summary>A gRPC call that a node without a leader refuses.</summary>
+    public static Task NoLeader(HttpContext context) =>
+        Refuse(14, GrpcException.NoLeaderText, "no leader was known for 5 s", ErrorCodes.Unavailable)(context);
+
+    /// <summary>A gRPC call that succeeds with these messages.</summary>
+    public static Func<HttpContext, Task> Messages(params IMessage[] messages) => async context =>
+    {
+        context.Response.ContentType = "application/grpc";
+        await context.Response.Body.WriteAsync(messages.SelectMany(GrpcClient.Frame).ToArray());
+        context.Response.AppendTrailer("grpc-status", "0");
+    };
+
+    /// <summary>A gRPC subscription that ends after the events of these offsets.</summary>
+    public static Func<HttpContext, Task> Subscription(string cluster, params int[] offsets) => context =>
+    {
+        context.Response.Headers[FollowedCluster.Header] = cluster;
+        return Messages(new P.EventPage(), new P.EventPage { Events = { offsets.Select(EventAt) } })(context);
+    };
+
+    /// <summary>The response to a sharing member's gRPC call for events.</summary>
+    public static Func<HttpContext, Task> Received(bool hasLeader, params int[] offsets) => Messages(
+        new P.ReceiveResponse { Generation = 1, RedeliverAfterMs = 30_000, NoLeader = !hasLeader, Events = { offsets.Select(EventAt) } });
 
     /// <summary>A put that is done, at revision 7.</summary>
     public static async Task PutAsync(HttpContext context)
@@ -93,20 +127,30 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _web.DisposeAsync();
 
+    private static P.Event EventAt(int offset) => new() { Offset = offset, Data = ByteString.CopyFromUtf8("1"), Delivery = 1 };
+
     private async Task AnswerAsync(HttpContext context)
     {
-        if (context.Request.Path.StartsWithSegments($"/{TopicMethods.Service}")
-            || context.Request.Path.Value is CallProtocol.Method or CommitCall.Method)
+        if (context.Request.Path.Value is CallProtocol.Method)
         {
-            // As an earlier release does. The client then takes the HTTP routes, with a request for each call.
+            // As a proxy may. The client then sends a request for each call.
             await Refuse(12, "unknown service")(context);
             return;
         }
 
-        var call = $"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}";
-        using var reader = new StreamReader(context.Request.Body);
-        var body = await reader.ReadToEndAsync();
-        Calls.Enqueue(context.Request.ContentType is "application/json" or "application/octet-stream" ? $"{call} {body}" : call);
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body);
+        var text = context.Request switch
+        {
+            { ContentType: "application/json" or "application/octet-stream" } => $" {Encoding.UTF8.GetString(body.ToArray())}",
+            { Path.Value: TopicMethods.Receive } => TextOf(P.ReceiveRequest.Parser),
+            { Path.Value: TopicMethods.Acknowledge } => TextOf(P.AcknowledgeRequest.Parser),
+            { Path.Value: TopicMethods.Subscribe } => TextOf(P.SubscribeRequest.Parser),
+            _ => "",
+        };
+        Calls.Enqueue($"{context.Request.Method} {context.Request.Path}{context.Request.QueryString}{text}");
         await _answers[Math.Min(Interlocked.Increment(ref _taken), _answers.Length) - 1](context);
+
+        string TextOf(MessageParser parser) => $" {parser.ParseFrom(body.ToArray().AsSpan(FrameHeaderBytes))}";
     }
 }

@@ -6,7 +6,7 @@ namespace ActorCluster.Client.Administration;
 /// <inheritdoc />
 internal sealed class BackupsClient(ClusterCalls calls) : IBackupsClient
 {
-    /// <summary>Without a named space, a node of an earlier release would save only the user's default space.</summary>
+    /// <summary>The default space's backup has all spaces, whichever is the user's own default.</summary>
     private ClusterCalls Named => calls.InSpace(calls.Space ?? "default");
 
     public Task<SavedBackup> SaveAsync(Stream destination, bool allowStale = false, CancellationToken cancellationToken = default) =>

@@ -21,7 +21,7 @@ public interface ISpacesClient
     Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default);
 
     /// <summary>Changes a space's rate limit. Writes beyond it are delayed, and then refused as too many requests.</summary>
-    /// <exception cref="ActorClusterException">The space does not exist, or a member runs an earlier release.</exception>
+    /// <exception cref="ActorClusterException">The space does not exist.</exception>
     Task SetRateLimitAsync(string name, SpaceRateLimit limit, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SetRateLimitAsync)}");
 

@@ -1,4 +1,3 @@
-using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 
@@ -10,9 +9,6 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
     private const string Service = "/etcdserverpb.Cluster";
 
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(3);
-
-    public static IEnumerable<string> WarningsOf(MemberStatusResponse status) =>
-        status.Warnings.Count > 0 ? status.Warnings : ErrorTexts.WarningsIn(status);
 
     /// <summary>The members are those of the default space, whatever space the client uses.</summary>
     private readonly ClusterCalls _calls = calls.InSpace("default");
@@ -157,7 +153,7 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
                     Revision = status.Header.Revision,
                     Base = status.LogBase,
                     Snapshot = status.Snapshot,
-                    Warnings = [.. WarningsOf(status)],
+                    Warnings = [.. status.Warnings],
                     Release = status.Release,
                 };
         }

@@ -22,7 +22,7 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
     /// <summary>The filter in the code. Empty: all events. Null: the code leaves the group's settings alone.</summary>
     public TopicFilter? Own => field ??= definition.Options.Group is { } settings ? WithEnumNumbers(settings.Filter ?? new()) : null;
 
-    /// <summary>A refusal is no failure: the node may be older, or the group may have been deleted.</summary>
+    /// <summary>A refusal is no failure: the group may have been deleted.</summary>
     public async Task DeclareAsync(bool mayCreate, CancellationToken cancellation)
     {
         try
@@ -33,8 +33,9 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
                 IgnoredTypes = ignored is [] ? null : ignored,
             };
             _mayHaveExpired = false;
-            _isDeclared = client is not null && await EarlierDeclarations.SendAsync(
-                declaration, sent => client.DeclareAsync(definition.Topic, definition.Group, sent, cancellation)).ConfigureAwait(false);
+            await (client?.DeclareAsync(definition.Topic, definition.Group, declaration, cancellation) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
+            _isDeclared = client is not null;
         }
         catch (ActorClusterException refused)
             when (refused.Code is not (ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown or ErrorCodes.TooManyRequests))
@@ -53,7 +54,7 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
         }
     }
 
-    /// <summary>Declares again whenever that is needed, such as after the last node's upgrade.</summary>
+    /// <summary>Declares again whenever that is needed, such as after a refusal.</summary>
     public async Task KeepDeclaredAsync(CancellationToken stop)
     {
         while (client is not null)

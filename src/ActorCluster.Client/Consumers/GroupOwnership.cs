@@ -62,11 +62,5 @@ internal sealed class GroupOwnership(ClusterCalls calls, ConsumerDefinition defi
         {
             return refused.Message;
         }
-        catch (ActorClusterException unknown) when (unknown.Code == ErrorCodes.NotFound)
-        {
-            // A node of release 0.9 knows no owners.
-            log.NotClaimed(unknown.Message);
-            return null;
-        }
     }
 }

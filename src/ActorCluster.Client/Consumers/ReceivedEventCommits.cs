@@ -1,5 +1,4 @@
 using ActorCluster.Client.Consumers;
-using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
@@ -85,19 +84,6 @@ public static class ReceivedEventCommits
             }
 
             throw;
-        }
-        catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "acknowledge"))
-        {
-            throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
-        }
-        catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "raiseEvents", "cancelDelayed"))
-        {
-            throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
-        }
-        catch (ActorClusterException unknown) when (request.CancelWorkflows.Count + request.Forget.Count > 0
-            && ErrorTexts.IsUnknownCommitPart(unknown))
-        {
-            throw new ActorClusterException(ErrorCodes.Unavailable, "CancelWorkflow and Forget need release 0.10: upgrade the nodes");
         }
         finally
         {

@@ -5,7 +5,7 @@ namespace ActorCluster.Client.Messages;
 /// <param name="Next">The <c>from</c> or <c>after</c> of the next page; null if this is the last.</param>
 internal sealed record ErasuresReply(long LastErasure, IReadOnlyList<ErasedStream> Streams, string? Next = null)
 {
-    /// <summary>The topic's last offset at the same moment. Nodes of release 0.8 send none.</summary>
+    /// <summary>The topic's last offset at the same moment. A page of the feed has none.</summary>
     public long? LastOffset { get; init; }
 
     /// <summary>The publish time of that event; null if it is gone. A restored cluster has another time at the same offset.</summary>

@@ -1,8 +1,8 @@
 namespace ActorCluster.Client.Messages;
 
-/// <summary>Asks the members to agree on the log format that a service's defaults need.</summary>
+/// <summary>Asks the members to agree on the log format of a service's release.</summary>
 /// <param name="Service">The service, for the audit trail.</param>
-/// <param name="Format">The minor number of the release whose defaults it has.</param>
+/// <param name="Format">The minor number of its packages' version.</param>
 internal sealed record FormatRequest(string Service, int Format);
 
 /// <summary>The log format of a cluster. A release opens the formats up to its minor number.</summary>
@@ -14,7 +14,7 @@ internal sealed record FormatStatus(int Format, int Latest, string[] HeldBy, str
 {
     public const string Path = "/v1/format";
 
-    /// <summary>The earliest release that is promised to open the data, such as 0.10.</summary>
+    /// <summary>The earliest release that is promised to open the data, such as 0.11.</summary>
     public string EarliestRelease => ReleaseOf(Format);
 
     /// <summary>Ends a refusal.</summary>

@@ -129,16 +129,12 @@ internal sealed record InstanceReport(
     public const long MaxSilenceTimeoutMs = 86_400_000;
 
     public static string Cut(string text, int length) => text.Length <= length ? text : $"{text[..(length - 1)]}…";
-
-    /// <summary>A node of release 0.10 refuses a report with a field that it does not know.</summary>
-    public InstanceReport ForEarlierNodes() =>
-        this with { MinInstances = null, Parts = [.. Parts.Select(part => part with { IsTakenOver = null })] };
 }
 
 /// <param name="Tables">The IDs of the tables whose reports the node has taken.</param>
 /// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
 /// <param name="Versions">The offers of the service's other running instances that have the same user.</param>
-/// <param name="Format">The latest format of reports that the node takes; 0 from release 0.10.</param>
+/// <param name="Format">The latest format of reports that the node takes. A service of release 0.11 waits for it.</param>
 internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null, int Format = 0);
 
 /// <summary>An instance as a node knows it.</summary>

@@ -24,7 +24,7 @@ internal sealed record SpaceNodeReply(string Name, string Zone, bool IsUp, bool 
 internal sealed record SpaceList(IReadOnlyList<SpaceReply> Spaces, IReadOnlyList<SpaceNodeReply> Nodes);
 
 /// <param name="Name">The space.</param>
-/// <param name="Roles">The roles that lose their access to it. A node of release 0.6 revokes nothing, and leaves this out.</param>
+/// <param name="Roles">The roles that lose their access to it.</param>
 /// <param name="Warning">Names the nodes that may still serve it.</param>
 internal sealed record SpaceDeleted(string Name, IReadOnlyList<string>? Roles = null, string? Warning = null);
 

@@ -129,7 +129,7 @@ internal sealed class SagasClient : ISagasClient
         var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait={_calls.WaitMs(TimeSpan.FromSeconds(1))}ms");
         for (var attempt = 1; ; attempt++)
         {
-            // A node of an earlier release answers at once.
+            // A short timeout of the client leaves the node no time to wait.
             var next = Task.Delay(Pauses.After(attempt), cancellation);
             var attempts = new Attempts(_calls, Repetition.Read) { Waits = true };
             var saga = await _calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);

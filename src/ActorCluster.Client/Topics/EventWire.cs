@@ -63,14 +63,6 @@ internal static class EventWire
         return wire;
     }
 
-    public static P.PublishResponse PublishedOf(JsonElement json) => new()
-    {
-        FirstOffset = json.GetProperty("firstOffset").GetInt64(),
-        LastOffset = json.GetProperty("lastOffset").GetInt64(),
-        Duplicates = json.TryGetProperty("duplicates", out var duplicates) ? duplicates.GetInt32() : 0,
-        Offsets = { json.TryGetProperty("offsets", out var offsets) ? offsets.EnumerateArray().Select(each => each.GetInt64()) : [] },
-    };
-
     /// <summary>An event whose data is all its JSON, as the node has written it.</summary>
     public static P.Event Verbatim(JsonElement json) => new()
     {

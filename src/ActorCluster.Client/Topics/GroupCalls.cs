@@ -6,7 +6,7 @@ using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Topics;
 
-/// <summary>A member's calls over gRPC, or over HTTP where a node or the protocol lacks the method.</summary>
+/// <summary>A member's calls over gRPC, or over HTTP where the protocol lacks the method.</summary>
 internal sealed class GroupCalls(ClusterCalls calls, string topic, string group, string member) : IGroupCalls
 {
     private readonly string _path = TopicsClient.PathOf(topic, group);
@@ -51,9 +51,7 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
 
         Task<P.ReceiveResponse> AskAsync(NodeCalls node, P.ReceiveRequest request) => IsVerbatim || From is not null
             ? PostAsync(node, request, cancellation)
-            : node.Topics.CallAsync(
-                () => node.CallAsync(TopicMethods.Receive, request, P.ReceiveResponse.Parser, level: null, cancellation),
-                () => PostAsync(node, request, cancellation));
+            : node.CallAsync(TopicMethods.Receive, request, P.ReceiveResponse.Parser, level: null, cancellation);
     }
 
     /// <summary>Asks again for the event that a commit with this ticket may have brought.</summary>
@@ -116,19 +114,14 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
 
     private static IReadOnlyList<long> NotHeldIn(JsonElement response) => response.Optional("notHeld")?.Deserialize<long[]>() ?? [];
 
-    private Task<IReadOnlyList<long>> CompleteAsync(SettleRequest settle, CancellationToken cancellation)
+    private async Task<IReadOnlyList<long>> CompleteAsync(SettleRequest settle, CancellationToken cancellation)
     {
         var request = new P.AcknowledgeRequest { Topic = topic, Group = group, Member = member, Generation = settle.Generation };
         request.Offsets.Add(settle.Offsets);
-        return new Attempts(calls, Repetition.Idempotent)
-            .RunAsync(node => node.Topics.CallAsync(() => OverGrpcAsync(node), () => OverHttpAsync(node)), cancellation);
-
-        async Task<IReadOnlyList<long>> OverGrpcAsync(NodeCalls node) =>
-            (await node.CallAsync(TopicMethods.Acknowledge, request, P.AcknowledgeResponse.Parser, null, cancellation)
-                .ConfigureAwait(false)).NotHeld;
-
-        async Task<IReadOnlyList<long>> OverHttpAsync(NodeCalls node) =>
-            NotHeldIn(await node.SendAsync(Post(settle), cancellation).ConfigureAwait(false));
+        var response = await calls
+            .CallAsync(TopicMethods.Acknowledge, request, P.AcknowledgeResponse.Parser, Repetition.Idempotent, cancellation)
+            .ConfigureAwait(false);
+        return response.NotHeld;
     }
 
     private async Task<P.ReceiveResponse> PostAsync(NodeCalls node, P.ReceiveRequest request, CancellationToken cancellation)

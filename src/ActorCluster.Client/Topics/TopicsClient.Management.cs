@@ -137,13 +137,8 @@ internal sealed partial class TopicsClient
         ReadAsync<long>($"{PathOf(topic)}/offset?from={from.InQuery}", "offset", cancellation);
 
     /// <summary>Tells the group which events a member wants.</summary>
-    /// <returns>False while a node of the cluster runs an earlier release.</returns>
-    internal async Task<bool> DeclareAsync(string topic, string group, MemberDeclaration declaration, CancellationToken cancellation)
-    {
-        var path = $"{PathOf(topic, group)}/declare";
-        var response = await SendAsync(HttpMethod.Post, path, declaration, Repetition.Idempotent, cancellation).ConfigureAwait(false);
-        return response.GetProperty("isDeclared").GetBoolean();
-    }
+    internal Task DeclareAsync(string topic, string group, MemberDeclaration declaration, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, $"{PathOf(topic, group)}/declare", declaration, Repetition.Idempotent, cancellation);
 
     internal static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
 

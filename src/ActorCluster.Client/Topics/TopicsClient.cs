@@ -73,13 +73,11 @@ internal sealed partial class TopicsClient : ITopicsClient
     /// <remarks>With <paramref name="takesVersions"/>, an event whose version the node tells is a <see cref="StreamEvent"/>.</remarks>
     internal IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellation, bool takesVersions = false)
     {
-        var path = PathOf(topic);
+        _ = PathOf(topic); // Refuses a name that no other call could send.
         return TopicStream<Event>.FollowAsync(_calls.Pinned(), from, OpenAsync, cancellation);
 
-        Task<TopicStream<Event>> OpenAsync(NodeCalls node, long first) => node.Topics.CallAsync(
-            () => TopicStream<Event>.OpenAsync(
-                node, new() { Topic = topic, FromOffset = first, TakesVersions = takesVersions }, EventOf, cancellation),
-            () => TopicRoutes.SubscribeAsync(node, path, first, EventOf, cancellation));
+        Task<TopicStream<Event>> OpenAsync(NodeCalls node, long first) => TopicStream<Event>.OpenAsync(
+            node, new() { Topic = topic, FromOffset = first, TakesVersions = takesVersions }, EventOf, cancellation);
 
         Event EventOf(Wire.Topics.Event wire) =>
             wire.Version > 0 ? new StreamEvent(wire, wire.Version) { Values = _calls.Values } : new Event(wire) { Values = _calls.Values };

@@ -14,7 +14,7 @@ internal sealed record FailedCondition(string Kind, string Topic, string Key, lo
 
     public const string OfStream = "stream";
 
-    /// <summary>Stands in for a condition that the cluster has not named, as no node of release 0.10 does.</summary>
+    /// <summary>Stands in for a condition that the cluster has not named, as in an earlier workflow's history.</summary>
     /// <param name="description">Differs between two conflicts if their conditions do.</param>
     public static FailedCondition Unnamed(string description) => new(Kind: "", Topic: "", description, Number: 0);
 

@@ -9,7 +9,7 @@ internal sealed class SpaceBinding(string? space, Incarnation? incarnation = nul
 
     public string? Space => space;
 
-    /// <summary>Stays null in the default space, and with nodes of release 0.6.</summary>
+    /// <summary>Stays null in the default space.</summary>
     public Incarnation? Incarnation => Volatile.Read(ref _incarnation);
 
     public void Learn(Incarnation reached) => Interlocked.CompareExchange(ref _incarnation, reached, null);

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using ActorCluster.Client.Legacy.Wire;
 
 namespace ActorCluster.Client.Wire;
 
@@ -30,9 +29,6 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the response is a bare status, as a proxy sends it.</summary>
     public bool IsBare { get; private init; }
 
-    /// <summary>Whether the node may lack the gRPC method.</summary>
-    public bool IsUnknownMethod => IsUnimplemented || ErrorTexts.MayLackMethod(this);
-
     /// <summary>Whether the call needs an incarnation of its space that no longer exists.</summary>
     public bool IsSpaceReplaced { get; private init; }
 
@@ -41,8 +37,6 @@ internal sealed class CallFailedException(string code, string message) : Excepti
 
     /// <summary>The status with which a gRPC call has failed, if it has one.</summary>
     public GrpcException? GrpcStatus { get; private set; }
-
-    private bool IsUnimplemented { get; init; }
 
     /// <summary>There was no connection.</summary>
     public static CallFailedException Unreachable(string message) =>
@@ -75,7 +69,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         { HttpStatus: { } status } when !IsOfProxy(status) && BareCodeOf(status) is not ErrorCodes.Internal and var code =>
             Of(code, failure.Message, isBare: true),
         { Code: GrpcStatusCode.Unimplemented } or { HttpStatus: HttpStatusCode.NotFound } =>
-            new(ErrorCodes.Internal, ReasonOf(failure)) { IsResponse = true, IsUnimplemented = true },
+            new(ErrorCodes.Internal, ReasonOf(failure)) { IsResponse = true },
         { Code: GrpcStatusCode.DeadlineExceeded } =>
             new(ErrorCodes.Unavailable, ReasonOf(failure)) { IsWorthRepeating = true, MayBeDone = true, IsTimedOut = true },
         _ => OfFailureCode(failure.ErrorCode, ReasonOf(failure)),
@@ -101,7 +95,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         {
             var json = JsonElement.Parse(body);
             var reason = json.GetProperty("error").GetString() ?? "";
-            return OfFailureCode(finerCode ?? ErrorTexts.Refine(json.GetProperty("code").GetString()!, reason), reason);
+            return OfFailureCode(finerCode ?? json.GetProperty("code").GetString()!, reason);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {

@@ -3,7 +3,7 @@ namespace ActorCluster.Client.Wire;
 /// <summary>The cluster in which a subscription began. A restored cluster uses the same offsets again for other events.</summary>
 internal sealed class FollowedCluster
 {
-    /// <summary>The header of a stream of events that names its cluster. Nodes of earlier releases send none.</summary>
+    /// <summary>The header of a stream of events that names its cluster.</summary>
     public const string Header = "actorcluster-cluster-id";
 
     private string? _id;

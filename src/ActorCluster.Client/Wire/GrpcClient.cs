@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
 
@@ -158,11 +157,9 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
         {
             var code = int.TryParse(status, out var number) ? (GrpcStatusCode)number : throw Malformed();
             var message = Uri.UnescapeDataString(header("grpc-message") ?? "");
-            var named = header(FailureCodes.Header);
             throw new GrpcException(code, message)
             {
-                ErrorCode = named ?? ErrorTexts.CodeOf(code, message),
-                IsCodeFromText = named is null,
+                ErrorCode = header(FailureCodes.Header) ?? FailureCodes.Of(code),
                 Detail = header(GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
                 Condition = header(Values.FailedCondition.Header),
             };

@@ -38,9 +38,6 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
     /// <summary>The cause: see <see cref="FailureCodes"/>. Set it if the status usually has another.</summary>
     public string ErrorCode { get; init; } = FailureCodes.Of(code);
 
-    /// <summary>Whether the response named no code, as those of earlier releases.</summary>
-    public bool IsCodeFromText { get; init; }
-
     /// <summary>The status of the call.</summary>
     public GrpcStatusCode Code { get; } = code;
 

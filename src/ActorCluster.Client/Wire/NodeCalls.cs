@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
-using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
@@ -23,8 +22,6 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     private readonly GrpcClient _grpc = new(endpoint, new Patience(answersWithin), http, address);
 
     public string Endpoint => endpoint;
-
-    public HttpFallback Topics { get; private init; } = new();
 
     public TimeSpan? Timeout => _patience.Limit;
 
@@ -150,7 +147,6 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     private NodeCalls Copy(HttpMessageInvoker through, TimeSpan? timeout, SpaceHeader? space) => new(endpoint, through, timeout, _address)
     {
-        Topics = Topics,
         Batching = Batching,
         Slots = Slots,
         Embedded = Embedded,

@@ -47,8 +47,7 @@ internal sealed class SpaceHeader(HttpMessageInvoker inner, string? space) : Htt
         {
             throw new CallFailedException(
                 ErrorCodes.Invalid,
-                $"{node?.Authority} has answered from the default space instead of '{space}': "
-                + $"it runs an earlier release, or a proxy drops the header {Name}");
+                $"{node?.Authority} has answered from the default space instead of '{space}': a proxy drops the header {Name}");
         }
 
         if (Binding is { Incarnation: null } && header(Incarnation.Header) is { } value)

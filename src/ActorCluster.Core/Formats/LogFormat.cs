@@ -39,13 +39,16 @@ internal static class LogFormat
     /// <summary>Release 0.11: refusals are declared, and work whose result is lost becomes a problem.</summary>
     public const int DeclaredOutcomes = 11;
 
+    /// <summary>Release 0.12: the safe rules are every service's only rules.</summary>
+    public const int SafeRules = 12;
+
     /// <summary>
     /// The latest format of the release before this. Every running member must know it, and the data keeps it until somebody needs more.
     /// </summary>
-    public const int Minimum = Services;
+    public const int Minimum = DeclaredOutcomes;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = DeclaredOutcomes;
+    public const int Known = SafeRules;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -53,6 +56,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnSafeRules => SafeRules,
         >= LogKind.AgreeOnDeclaredOutcomes => DeclaredOutcomes,
         >= LogKind.AgreeOnServices => Services,
         >= LogKind.AgreeOnRunningWork => RunningWork,
@@ -75,6 +79,7 @@ internal static class LogFormat
         RunningWork => LogKind.AgreeOnRunningWork,
         Services => LogKind.AgreeOnServices,
         DeclaredOutcomes => LogKind.AgreeOnDeclaredOutcomes,
+        SafeRules => LogKind.AgreeOnSafeRules,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

@@ -105,4 +105,7 @@ internal static class LogKind
     public const int RecordContract = 2150;
     public const int RequireStreamEnd = 2160; // a stream's condition that also names the offset of its last event
     public const int ShortDecisions = 2161; // a worker's response with such a condition, or with the turn after its commit
+
+    // Format 12
+    public const int AgreeOnSafeRules = 2200;
 }

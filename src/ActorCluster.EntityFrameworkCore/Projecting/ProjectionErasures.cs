@@ -31,14 +31,14 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall e
 
     /// <summary>Adds the row if it is missing. A projection that has applied no event needs no earlier erasure.</summary>
     /// <returns>The topic's last erasure.</returns>
-    /// <exception cref="ActorClusterException">The nodes are too old.</exception>
+    /// <exception cref="ActorClusterException">The client is a mock or a wrapper.</exception>
     public async Task<long> PrepareAsync(bool hasRows, CancellationToken cancellation)
     {
         var end = await projection.Source.ReadEndAsync(cancellation).ConfigureAwait(false);
         if (end is not { HasFeed: true, LastErasure: { } last })
         {
             throw new ActorClusterException(
-                ErrorCodes.Unavailable, "an IErasureProjection needs nodes of release 0.10, and a client that is no wrapper");
+                ErrorCodes.Unavailable, "an IErasureProjection needs the log's feed of erasures, and a client that is no wrapper");
         }
 
         var added = new ProjectionRow { Name = _name, Position = hasRows ? 0 : last };

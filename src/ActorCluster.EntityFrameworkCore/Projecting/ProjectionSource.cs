@@ -9,16 +9,16 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="LastOffset">0 if it has no events.</param>
 internal sealed record TopicEnd(long LastOffset)
 {
-    /// <summary>Whether the node tells <see cref="LastAtUnixMs"/>, which release 0.8 does not.</summary>
+    /// <summary>Whether <see cref="LastAtUnixMs"/> is known. It is not through a mock or a wrapper of the client.</summary>
     public bool HasTime { get; init; }
 
     /// <summary>The publish time of the last event; null if that is gone.</summary>
     public long? LastAtUnixMs { get; init; }
 
-    /// <summary>Changes with each erasure; null with nodes before release 0.8.</summary>
+    /// <summary>Changes with each erasure; null through a mock or a wrapper.</summary>
     public long? LastErasure { get; init; }
 
-    /// <summary>Whether the nodes list new erasures in their order, which release 0.9 does not.</summary>
+    /// <summary>Whether the log lists new erasures in their order. It does from its first agreement on a format.</summary>
     public bool HasFeed { get; init; }
 
     /// <summary>When the space's name passed to its present tenant; null in the default space.</summary>
@@ -32,13 +32,13 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
 {
     public static string ErasuresPath(string topic, string from, int max) => $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
 
-    /// <summary>One call, with nodes of this release.</summary>
+    /// <summary>One call, with the host's own client.</summary>
     public async Task<TopicEnd> ReadEndAsync(CancellationToken cancellation)
     {
         // The response names the tenant. The node refuses the request if the caller is bound to an earlier one.
         var calls = cluster.Client?.Calls.Bound();
-        var page = calls is null ? null : await calls.FindAsync(ErasuresPath(topic, from: "", max: 1), cancellation).ConfigureAwait(false);
-        var reply = page?.Read<ErasuresReply>();
+        var path = ErasuresPath(topic, from: "", max: 1);
+        var reply = calls is null ? null : (await calls.GetAsync(path, cancellation).ConfigureAwait(false)).Read<ErasuresReply>();
         var last = reply?.LastOffset ?? (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.LastOffset ?? 0;
         return new(last)
         {

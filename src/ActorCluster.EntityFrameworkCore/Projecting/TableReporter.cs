@@ -183,7 +183,7 @@ internal sealed class TableReporter(
         }
     }
 
-    /// <summary>A node of release 0.8 has no route for reports, and the table's own workers report an unreachable cluster.</summary>
+    /// <summary>The table's own workers report an unreachable cluster.</summary>
     private async Task TryAsync(Func<Task> call, CancellationToken stop)
     {
         if (_deniedAt is { } deniedAt && Time.GetElapsedTime(deniedAt) < PauseAfterDenial)

@@ -16,7 +16,7 @@ internal sealed class DeclaredLimits
 
     public Dictionary<string, FlowLimit> Workflows { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>They have a header of their own, which a node of an earlier release ignores.</summary>
+    /// <summary>They have a header of their own.</summary>
     [JsonIgnore]
     public Dictionary<string, BreakerDeclaration> Breakers { get; } = new(StringComparer.OrdinalIgnoreCase);
 

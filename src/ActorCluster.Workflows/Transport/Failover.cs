@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.Client;
-using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 
@@ -18,7 +17,6 @@ internal sealed class Failover(ClusterCalls cluster)
     public static bool IsFinal(GrpcException status) => status.HttpStatus is null && status.Code switch
     {
         GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded => false,
-        GrpcStatusCode.ResourceExhausted when status.IsCodeFromText => !ErrorTexts.IsOverload(status),
         GrpcStatusCode.ResourceExhausted => status.ErrorCode != ErrorCodes.TooManyRequests,
         _ => true,
     };

@@ -12,13 +12,10 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
 {
     public ValueSerializer Serializer => values;
 
-    /// <summary>Whether the latest turn has said that all nodes take commits as protobuf. Those of release 0.8 need JSON.</summary>
-    public bool WritesTypedCommits { get; set; }
-
     public override string? Serialize(object? value) => value switch
     {
         null => null,
-        CommitInput input => input.ToJson(values, WritesTypedCommits),
+        CommitInput input => input.ToJson(values, isTyped: true),
         DecisionInput => DecisionInput.Placeholder,
 
         // The SDK wraps an activity's input in such an array.

@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows;
 /// A state that comes and goes between two looks is missed. The outcome is recorded once, and a replay never looks again.
 /// </summary>
 /// <remarks>
-/// They need a worker of <see cref="WorkflowServices.AddWorkflows"/>, and release 0.11 at all nodes. The functions run outside the
+/// They need a worker of <see cref="WorkflowServices.AddWorkflows"/>. The functions run outside the
 /// orchestrator, as those of <see cref="DecisionExtensions"/> do: they must not use the context, and what they capture must not change.
 /// </remarks>
 public static class StateWaitExtensions

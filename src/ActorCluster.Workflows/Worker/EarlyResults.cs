@@ -51,7 +51,7 @@ internal static class EarlyResults
         }
         catch (RpcException refusal) when (refusal.StatusCode is not (StatusCode.Unavailable or StatusCode.Cancelled))
         {
-            // A node of release 0.6 lacks the method, and a proxy may not pass it on.
+            // A proxy may not pass the method on.
             turns.AreRefused |= refusal.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied;
             return false;
         }

@@ -1,6 +1,4 @@
-using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Items;
-using ActorCluster.Workflows.Values;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -10,9 +8,6 @@ namespace ActorCluster.Workflows.Worker;
 internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork work, Func<P.WorkItem, Task> giveBack)
     : IAsyncStreamReader<P.WorkItem>
 {
-    /// <summary>Null if the application has its own converter.</summary>
-    public ClusterDataConverter? Values { get; init; }
-
     public required WorkerConnection Connection { get; init; }
 
     public P.WorkItem Current => items.Current;
@@ -45,11 +40,6 @@ internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork 
                 work.Stream = Current.CompletionToken;
                 Connection.NoteAccepted();
                 return true;
-            }
-
-            if (Current.OrchestratorRequest is { } turn)
-            {
-                Values?.WritesTypedCommits = turn.Properties.ContainsKey(WorkerProtocol.TypedCommits);
             }
 
             if (!work.IsStopping)

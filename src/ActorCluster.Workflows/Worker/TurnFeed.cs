@@ -82,7 +82,7 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
         }
     }
 
-    /// <summary>Takes the note off a turn, and completes its history. A node of release 0.6 sends no notes.</summary>
+    /// <summary>Takes the note off a turn, and completes its history.</summary>
     private TurnNote? ApplyNote(P.OrchestratorRequest turn)
     {
         if (!turn.Properties.Remove(WorkerProtocol.TurnNote, out var encoded))

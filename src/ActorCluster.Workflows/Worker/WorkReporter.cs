@@ -112,7 +112,7 @@ internal sealed partial class WorkReporter(
         }
     }
 
-    /// <summary>Without reports, as with a node of release 0.6, the cluster goes by the worker's stream alone.</summary>
+    /// <summary>Without reports, the cluster goes by the worker's stream alone.</summary>
     private async Task<bool> ReportAsync(State state, List<RunningActivity> beating, CancellationToken cancellation)
     {
         var stalls = work.Stalls.Due();

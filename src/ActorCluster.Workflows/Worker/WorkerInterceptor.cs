@@ -77,11 +77,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, GiveBackAsync)
-        {
-            Values = channel.Values as ClusterDataConverter,
-            Connection = Connection,
-        };
+        object items = new ItemReader(feed, work, GiveBackAsync) { Connection = Connection };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";

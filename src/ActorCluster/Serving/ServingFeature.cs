@@ -24,7 +24,6 @@ internal sealed class ServingFeature : ServedFeature
         var uploads = new Uploads(replica.Node.Uploads, replica.Log.Requests.Throttle, replica.UpkeepTime);
         replica.Services.Add(new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, uploads, maxBytes, make => make(replica))
         {
-            IsSureOfFormat = format => replica.Formats.IsSureOf(format),
         });
     }
 

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Http.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Topics;
@@ -121,12 +119,10 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         Assert.Equal(1, (await cluster.Keys.GetAsync("k"))?.Version);
     }
 
-    [Theory]
-    [InlineData(400, "invalid", "the body has \"acknowledge\", which is not known", "upgrade the nodes")]
-    [InlineData(403, "permission_denied", "write on k", "write on k")]
-    public async Task A_commit_that_the_cluster_cannot_take_uses_no_attempt(int status, string code, string error, string cause)
+    [Fact]
+    public async Task A_commit_that_the_cluster_cannot_take_uses_no_attempt()
     {
-        var node = new RefusingNode(status, code, error);
+        var node = new RefusingNode();
         using var calls = new ClusterCalls(node, TimeSpan.Zero);
         var answer = new ReceiveResponse { Generation = 1, RedeliverAfterMs = 30_000 };
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
@@ -141,25 +137,20 @@ public sealed class HandlerCommitTests : ConsumerTestBase
 
         await runner.RunAsync();
 
-        Assert.Equal(["commit", "release"], node.Calls);
-        Assert.Contains(cause, obstacle?.Text);
+        Assert.Equal(["Commit", "release"], node.Calls);
+        Assert.Contains("write on k", obstacle?.Text);
     }
 
-    /// <summary>A node of an earlier release that refuses commits, and accepts settlements.</summary>
-    private sealed class RefusingNode(int status, string code, string error) : HttpMessageHandler
+    /// <summary>A node that denies commits, and accepts settlements.</summary>
+    private sealed class RefusingNode : HttpMessageHandler
     {
         public List<string> Calls { get; } = [];
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            if (request.RequestUri!.AbsolutePath == CommitCall.Method)
-            {
-                return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
-            }
-
-            Calls.Add(request.RequestUri.Segments[^1]);
-            return Task.FromResult(Calls[^1] == "commit"
-                ? new HttpResponseMessage((HttpStatusCode)status) { Content = JsonContent.Create(new { code, error }) }
+            Calls.Add(request.RequestUri!.Segments[^1]);
+            return Task.FromResult(request.RequestUri.AbsolutePath == CommitCall.Method
+                ? new HttpResponseMessage { Headers = { { "grpc-status", "7" }, { "grpc-message", "write on k" } } }
                 : new HttpResponseMessage { Content = new StringContent("{}") });
         }
     }

@@ -46,18 +46,6 @@ public sealed class NextEventTests : ConsumerTestBase
     }
 
     [Fact]
-    public async Task A_node_without_the_method_gets_JSON()
-    {
-        await using var host = await StartWithBacklogAsync(writes: true);
-        var requests = new RecordedRequests(host) { Missing = "Commit" };
-
-        await ConsumeAsync(host, requests);
-
-        Assert.Equal(["Commit", "commit", "commit", "commit"], requests.Names.Where(name => name is "Commit" or "commit"));
-        AssertEachHandledOnce(writes: true);
-    }
-
-    [Fact]
     public async Task An_event_that_arrives_during_a_stop_goes_back_uncounted()
     {
         await using var host = await StartWithBacklogAsync(writes: true);

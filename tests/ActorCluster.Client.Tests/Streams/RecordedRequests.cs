@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Testing;
@@ -13,9 +12,6 @@ internal sealed class RecordedRequests(ActorClusterTestHost host)
 {
     public ConcurrentQueue<string> Names { get; } = new();
 
-    /// <summary>A gRPC method that the node seems to lack.</summary>
-    public string? Missing { get; init; }
-
     /// <summary>Gets a request's name when the node has responded. It can delay the response, or throw to lose it.</summary>
     public Func<string, Task> Responding { get; init; } = _ => Task.CompletedTask;
 
@@ -25,7 +21,7 @@ internal sealed class RecordedRequests(ActorClusterTestHost host)
     {
         var name = request.RequestUri!.Segments[^1];
         Names.Enqueue(name);
-        var response = name == Missing ? new(HttpStatusCode.NotFound) : await base.SendAsync(request, cancellationToken);
+        var response = await base.SendAsync(request, cancellationToken);
         await Responding(name);
         return response;
     }

@@ -6,18 +6,16 @@ namespace ActorCluster.Tests.Client.Streams;
 
 public sealed class StreamRequestsTests(StreamsHost fixture) : StreamsSuite(fixture)
 {
-    [Theory]
-    [InlineData(null, "ReadStreams Publish ReadStreams Publish")]
-    [InlineData("ReadStreams", "ReadStreams stream Publish stream Publish")]
-    public async Task An_update_takes_two_requests_and_an_older_node_is_read_over_HTTP(string? missing, string expected)
+    [Fact]
+    public async Task An_update_takes_two_requests()
     {
-        var requests = new RecordedRequests(Fixture.Host) { Missing = missing };
+        var requests = new RecordedRequests(Fixture.Host);
         using var client = requests.NewClient();
         await client.Streams.UpdateAsync<Shelf>(Topic, "k", _ => [new Stocked(2)]);
         var shelf = await client.Streams.UpdateAsync<Shelf>(Topic, "k", _ => [new Stocked(3)]);
 
         Assert.Equal(5, shelf.State.Count);
-        Assert.Equal(expected, string.Join(' ', requests.Names));
+        Assert.Equal(["ReadStreams", "Publish", "ReadStreams", "Publish"], requests.Names);
     }
 
     [Fact]

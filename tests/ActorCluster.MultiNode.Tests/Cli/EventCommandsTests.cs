@@ -115,7 +115,7 @@ public sealed class EventCommandsTests
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed.Replace("1}]", "1}, {\"offset\":2}]")));
         var run = await CommandLine.RunAsync($"subscribe t --group g --shared --count 1 -e {node.Address}".Split(' '));
         Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
-        Assert.Contains("\"offsets\":[1]", Assert.Single(node.Calls, call => call.Contains("/complete")));
+        Assert.Contains("\"offsets\": [ \"1\" ]", Assert.Single(node.Calls, call => call.Contains("/Acknowledge")));
         Assert.DoesNotContain(node.Calls, call => call.Contains("/refuse") || (call.Contains("/release") && !call.Contains("[2]")));
     }
 
@@ -218,7 +218,7 @@ public sealed class EventCommandsTests
             ScriptedNode.Json(200, "{}"), ScriptedNode.Json(200, "{}"));
         var command = $"subscribe t --group g --shared --count 1 --timeout 8s -e {node.Address}";
         var run = await CommandLine.RunAsync(command.Split(' '));
-        Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/complete"))));
+        Assert.Equal((0, 2), (run.ExitCode, node.Calls.Count(call => call.Contains("/Acknowledge"))));
     }
 
     [Fact]

@@ -233,19 +233,6 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
         Assert.Contains("2020-01-03T00:00:00", (await node.RunAsync("query", "select max(at) from times")).Output);
     }
 
-    [Fact]
-    public async Task A_node_of_an_earlier_release_is_named_as_the_cause()
-    {
-        await using var importing = await ScriptedNode.StartAsync(ScriptedNode.Refuse(12, "Method is unimplemented."));
-        var import = await CommandLine.RunAsync(["topic", "import", "t", "-e", importing.Address], First);
-        Assert.Contains("an import needs release 0.9", import.Error);
-
-        var topic = ScriptedNode.Json(200, "{}");
-        await using var exporting = await ScriptedNode.StartAsync(
-            topic, ScriptedNode.Json(404, """{"error": "there is no route", "code": "not_found"}"""), topic);
-        Assert.Contains("an export needs release 0.9", (await CommandLine.RunAsync("topic", "export", "t", "-e", exporting.Address)).Error);
-    }
-
     private async Task<ToolResult> RunAsync(int exitCode, params string[] arguments)
     {
         var run = await shared.Node.RunAsync(["topic", .. arguments]);

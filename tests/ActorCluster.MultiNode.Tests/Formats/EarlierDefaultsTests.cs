@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
-using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Workflows;
 using Microsoft.DurableTask.Client;
@@ -59,7 +58,6 @@ public sealed class EarlierDefaultsTests : IAsyncLifetime
         }
 
         Assert.Equal(["log-2", "log-3", "snapshot-2", "snapshot-3"], refunded.Distinct().Order());
-        Assert.Equal(defaults == ReleaseDefaults.V0_11, _node.Node.Replica.Formats.HasAgreedOn(LogFormat.Services + 1));
         await host.StopAsync();
 
         ValueTask<List<string>> EventsOfAsync(string seat) =>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
-using ActorCluster.Core.Formats;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
@@ -72,7 +71,6 @@ public sealed class EarlierServiceTests : IAsyncLifetime
             from grams in Enumerable.Range(1, 50) from place in Places select $"{place}-{grams}: {grams}",
             db.Parcels.OrderBy(parcel => parcel.Grams).ThenBy(parcel => parcel.Id).Select(parcel => $"{parcel.Id}: {parcel.Grams}"));
         await host.StopAsync();
-        Assert.False(_node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
     }
 
     private static IEnumerable<string> SignaturesIn(ParcelDb db) =>

@@ -56,7 +56,6 @@ public sealed class ProtocolTests(SteadyCluster shared)
         var refused = await Assert.ThrowsAsync<GrpcException>(() => client.CallAsync(
             "/etcdserverpb.Cluster/MemberRemove", new MemberRemoveRequest { ID = 1 }, MemberRemoveResponse.Parser, CancellationToken.None));
         Assert.Equal("no member has the id 1", refused.Detail);
-        Assert.False(refused.IsCodeFromText);
         var own = metadata.Response.Keys.Where(name => name.StartsWith("actorcluster-", StringComparison.Ordinal));
         SurfaceRecord.Check("grpc-metadata.txt", own.Append(GrpcException.DetailHeader).Append(FailureCodes.Header));
     }

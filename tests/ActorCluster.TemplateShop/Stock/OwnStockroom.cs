@@ -36,11 +36,7 @@ internal sealed class OwnStockroom<T> : IStockroom
     public Task MoveAsync(int caller, string key, int events = 1, bool isContended = false) =>
         _stores[caller % _stores.Count].UpdateAsync(key, _ => Enumerable.Repeat(new Moved(1), events));
 
-#if RELEASE_0_10
-    public Task BeginAsync(int caller, string key) => MoveAsync(caller, key);
-#else
     public Task BeginAsync(int caller, string key) => _stores[caller % _stores.Count].ExpectingNew().UpdateAsync(key, _ => [new Moved(1)]);
-#endif
 
     public Task WaitForRowsAsync() => _hosts[0].Services.GetRequiredService<DbProjections<StockDb>>().WaitAsync<T>();
 

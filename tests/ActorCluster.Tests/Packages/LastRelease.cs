@@ -11,9 +11,9 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The files of the last release, taken from git. Its programs are built against today's packages.</summary>
 internal sealed class LastRelease(PackedClone packed, string root)
 {
-    public const string Version = "0.10.0";
+    public const string Version = "0.11.0";
 
-    private const string Commit = "ce5fa83ec124161f85992add6d1ee386fdb17d21";
+    private const string Commit = "d186ce8a1cee7cda79469e61769bb51a375d7f0c";
 
     public string Root => root;
 

@@ -16,9 +16,8 @@ internal sealed class ContractCalls(ClusterCalls cluster, ServiceIdentity identi
     {
         foreach (var service in identity.Lineage)
         {
-            // While a node of release 0.10 is a member, nothing is recorded.
-            var response = await SendAsync(service, path => _calls.FindAsync(path, cancellation)).ConfigureAwait(false);
-            if (response?.Read<StoredContract>() is { Version: > 0 } stored)
+            var response = await SendAsync(service, path => _calls.GetAsync(path, cancellation)).ConfigureAwait(false);
+            if (response.Read<StoredContract>() is { Version: > 0 } stored)
             {
                 return (service == identity.Name ? stored.Version : 0, ContractHistory.Decode(stored.History));
             }

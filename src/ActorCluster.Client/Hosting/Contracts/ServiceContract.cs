@@ -33,6 +33,7 @@ internal sealed class ServiceContract : IHostedWork
     private readonly ClusterCalls? _briefCalls;
     private readonly Lazy<Task<Contract>> _build;
     private volatile string? _refusal;
+    private volatile string? _earlierNode;
     private volatile WorkProblem? _failure;
     private volatile bool _isCompared;
     private volatile bool _isSettled;
@@ -57,7 +58,6 @@ internal sealed class ServiceContract : IHostedWork
     /// <summary>That can also happen after the start, if another build has recorded its contract first.</summary>
     public bool IsRefused => _refusal is not null;
 
-    /// <summary>Nodes of the previous release refuse a report with a kind of part that they do not know.</summary>
     private WorkPart Part => new(PartKind.Worker, Subject, _refusal is { } text ? new(ProblemCause.Setup, text) : _failure ?? NotCompared);
 
     private bool OnlyWarns => _services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
@@ -65,7 +65,7 @@ internal sealed class ServiceContract : IHostedWork
     public static void AddTo(IServiceCollection services) =>
         services.AddSingleton<ServiceContract>().AddSingleton<IHostedWork>(host => host.GetRequiredService<ServiceContract>());
 
-    /// <exception cref="InvalidOperationException">The build changes a meaning without declaring that.</exception>
+    /// <exception cref="InvalidOperationException">The build changes a meaning without declaring that, or the nodes are older.</exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
         if (_calls is { IsInProcess: true } && _services.GetService<EmbeddedCluster>() is { } embedded)
@@ -74,7 +74,7 @@ internal sealed class ServiceContract : IHostedWork
         }
 
         await (_isCompared ? Task.CompletedTask : TryAsync(token => CompareAsync(_briefCalls!, token), cancellation)).ConfigureAwait(false);
-        if (_refusal is { } refusal)
+        if ((_refusal ?? _earlierNode) is { } refusal)
         {
             throw new InvalidOperationException(refusal);
         }
@@ -177,6 +177,13 @@ internal sealed class ServiceContract : IHostedWork
 
     private async Task<(long Version, ContractHistory History)> CompareAsync(ClusterCalls calls, CancellationToken cancellation)
     {
+        // Unlike a refusal of the contract, this ends when the nodes are updated.
+        _earlierNode = _isCompared ? null : await ServiceFormat.FindEarlierNodeAsync(calls, cancellation).ConfigureAwait(false);
+        if (_earlierNode is { } earlier)
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, earlier);
+        }
+
         var build = await _build.Value.ConfigureAwait(false);
         var stored = await new ContractCalls(calls, _identity).ReadAsync(cancellation).ConfigureAwait(false);
         var refusal = RefusalOf(build, stored.History);

@@ -214,21 +214,17 @@ internal sealed class InstanceReporter : IDisposable
     {
         var parts = _parts.GroupBy(part => (part.Kind, part.Name)).Select(WorstOf).OrderBy(part => part.Cause is null).Take(MaxParts);
         var tables = _stage == InstanceStage.Stopped ? [] : _work.Value.SelectMany(each => each.Tables).Take(MaxTables);
-        var report = new InstanceReport(
+        return new(
             Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, $"{_identity.Defaults}", [.. parts],
             _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)],
             _identity.Options.MinInstances > 1 ? _identity.Options.MinInstances : null);
-
-        // If an earlier node gets this report after all, its refusal resets the format for the next one.
-        return _accepted.Format >= Format ? report : report.ForEarlierNodes();
     }
 
     private void NoteFailure(Exception cause, bool isStop)
     {
         var code = (cause as ActorClusterException)?.Code ?? ErrorCodes.Internal;
         var level = isStop || code == _failureCode ? LogLevel.Debug : LogLevel.Warning;
-        var hint = code == ErrorCodes.NotFound ? " (the nodes need release 0.10)" : "";
-        _log.Log(level, "The cluster has not taken the report of service {Service}: {Reason}", _identity.Name, cause.Message + hint);
+        _log.Log(level, "The cluster has not taken the report of service {Service}: {Reason}", _identity.Name, cause.Message);
         _failureCode = code;
     }
 

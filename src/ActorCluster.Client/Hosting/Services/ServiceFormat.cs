@@ -7,33 +7,39 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActorCluster.Client.Hosting.Services;
 
 /// <summary>
-/// Asks the cluster for the log format that the service's defaults need, until the members have agreed on it. A held format fails the
-/// start. A member that is older or down only degrades the instance: the nodes keep their earlier rules meanwhile. Thread-safe.
+/// Asks the cluster for the log format of this release, until the members have agreed on it. The service works without that agreement, so
+/// a member that is older, is down or holds the format is no problem of the instance. Thread-safe.
 /// </summary>
 internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider services) : IHostedWork
 {
+    /// <summary>The latest format of this release's nodes.</summary>
+    public const int Own = 12;
+
     private const string Subject = "log format";
 
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly int _needed = identity.Defaults.NeededFormat;
     private volatile bool _isAgreed;
-    private volatile WorkProblem? _problem;
 
-    /// <summary>A start that fails for another reason leaves the way back open, unless its worker has connected before.</summary>
+    /// <summary>A start that fails for another reason leaves the way back open.</summary>
     public ClaimOrder ClaimOrder => ClaimOrder.Irreversible;
 
     public static void AddTo(IServiceCollection services)
     {
-        services.AddSingleton<ServiceFormat>().AddSingleton<IHostedWork>(host => host.GetRequiredService<ServiceFormat>());
-        CheckedPart.Add(services, host =>
-            [new(CheckStage.Format, Subject, Spaces: null, host.GetRequiredService<ServiceFormat>().NoteAsync)]);
+        services.AddSingleton<IHostedWork, ServiceFormat>();
+        CheckedPart.Add(services, _ => [new(CheckStage.Format, Subject, Spaces: null, NoteAsync)]);
     }
+
+    /// <summary>An embedded node has the service's own release, whichever the other members have.</summary>
+    /// <returns>The refusal if the responding node runs an earlier release; otherwise null.</returns>
+    /// <exception cref="ActorClusterException">No node responds.</exception>
+    public static async Task<string?> FindEarlierNodeAsync(ClusterCalls calls, CancellationToken cancellation) =>
+        calls.IsInProcess ? null : RefusalOf(await ReadAsync(calls, cancellation).ConfigureAwait(false));
 
     public async Task<IEnumerable<string>> FindRefusalsAsync(CancellationToken cancellation)
     {
         await AskAsync(cancellation).ConfigureAwait(false);
-        return _problem is { Cause: ProblemCause.Setup } held ? [held.Text] : [];
+        return [];
     }
 
     public async Task<IEnumerable<WorkPart>> CheckAsync(CancellationToken cancellation)
@@ -47,68 +53,46 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
             // The other parts and the report itself show that the cluster fails. The next check asks again.
         }
 
-        // Nodes of the previous release refuse a report with a kind of part that they do not know.
-        return _problem is { } problem ? [new(PartKind.Worker, Subject, problem)] : [];
+        return [];
     }
 
     public Task DrainAsync(CancellationToken hostTimeout) => Task.CompletedTask;
 
-    /// <returns>Null if the node is too old for the request.</returns>
-    private static async Task<FormatStatus?> SendAsync(ClusterCalls calls, ApiRequest request, CancellationToken cancellation)
+    /// <returns>Null if the node is too old for the route.</returns>
+    private static async Task<FormatStatus?> ReadAsync(ClusterCalls calls, CancellationToken cancellation) =>
+        (await calls.InSpace(null).FindAsync(FormatStatus.Path, cancellation).ConfigureAwait(false))?.Read<FormatStatus>();
+
+    private static string? RefusalOf(FormatStatus? status) => status?.Latest >= Own
+        ? null
+        : $"this service needs nodes of release {FormatStatus.ReleaseOf(Own)} or later: update the nodes first";
+
+    /// <summary>The part of a deployment's check. It only reads.</summary>
+    private static async Task NoteAsync(CheckRun run)
     {
-        try
+        var status = await ReadAsync(run.Cluster.Calls, run.Cancellation).ConfigureAwait(false);
+        if (RefusalOf(status) is { } refusal)
         {
-            return (await calls.InSpace(null).SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false)).Read<FormatStatus>();
+            run.Add(Subject, CheckOutcome.Break, refusal);
         }
-        catch (ActorClusterException unknown) when (unknown.Code == ErrorCodes.NotFound)
+        else if (status is { Format: < Own, HeldBy: [] })
         {
-            return null;
+            var when = status.WaitsFor is [] ? "at its start" : $"once all nodes run {FormatStatus.ReleaseOf(Own)}";
+            var previous = FormatStatus.ReleaseOf(Own - 1);
+            run.Add(Subject, CheckOutcome.Note, $"this build moves the data to log format {Own} {when}: no node can return to {previous}");
         }
     }
 
     private async Task AskAsync(CancellationToken cancellation)
     {
-        if (_isAgreed || HostCluster.In(services)?.Client is not { } cluster)
+        // A build whose gate is closed may yet be refused.
+        if (_isAgreed || HostCluster.In(services)?.Client?.Calls is not { Gate.IsClosed: false } cluster)
         {
             return;
         }
 
-        var request = new ApiRequest(HttpMethod.Put, FormatStatus.Path, Json.Lenient(new FormatRequest(identity.Name, _needed)));
-        var calls = cluster.Calls.WithOwnChoice().WithTimeout(AttemptTimeout);
-        var status = await SendAsync(calls, request, cancellation).ConfigureAwait(false);
-        _isAgreed = status?.Format >= _needed;
-        _problem = _isAgreed ? null : ProblemOf(status);
-    }
-
-    private WorkProblem ProblemOf(FormatStatus? status)
-    {
-        var need = $"the defaults of {identity.Defaults} need log format {_needed}";
-        if (status is { HeldBy.Length: > 0 })
-        {
-            return new(ProblemCause.Setup, $"{need}, but {status.Hold}");
-        }
-
-        var members = status is { WaitsFor.Length: > 0 } ? string.Join(", ", status.WaitsFor) : "the nodes";
-        return new(ProblemCause.Work, $"{need}: upgrade or start {members}. The nodes keep their earlier rules until then");
-    }
-
-    /// <summary>The part of a deployment's check. It only reads.</summary>
-    private async Task NoteAsync(CheckRun run)
-    {
-        var status = await SendAsync(run.Cluster.Calls, new(HttpMethod.Get, FormatStatus.Path), run.Cancellation).ConfigureAwait(false);
-        if (status?.Format >= _needed)
-        {
-            return;
-        }
-
-        if (status is { HeldBy.Length: > 0 })
-        {
-            run.Add(Subject, CheckOutcome.Break, $"the service would not start: {ProblemOf(status).Text}");
-            return;
-        }
-
-        var when = status is { WaitsFor.Length: 0 } ? "at its start" : $"once all nodes run {identity.Defaults}";
-        var previous = FormatStatus.ReleaseOf(_needed - 1);
-        run.Add(Subject, CheckOutcome.Note, $"this build moves the data to log format {_needed} {when}: no node can return to {previous}");
+        var request = new ApiRequest(HttpMethod.Put, FormatStatus.Path, Json.Lenient(new FormatRequest(identity.Name, Own)));
+        var calls = cluster.InSpace(null).WithOwnChoice().WithTimeout(AttemptTimeout);
+        var response = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
+        _isAgreed = response.Read<FormatStatus>().Format >= Own;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class ServiceInstance(
     /// <inheritdoc cref="ServiceContract.StartAsync"/>
     public Task StartAsync(CancellationToken cancellationToken) => _contract?.StartAsync(cancellationToken) ?? Task.CompletedTask;
 
-    /// <exception cref="InvalidOperationException">Another service owns one of this service's names, or the format is held.</exception>
+    /// <exception cref="InvalidOperationException">Another service owns one of this service's names.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);

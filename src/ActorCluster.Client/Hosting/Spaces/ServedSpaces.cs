@@ -155,9 +155,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
             }
             catch (Exception cause)
             {
-                var hint = cause is ActorClusterException { Code: ErrorCodes.NotFound } ? " (the nodes need release 0.7)" : "";
                 var kind = WorkProblem.CauseOf(cause, otherwise: ProblemCause.Cluster);
-                Report(_stop.IsCancellationRequested ? null : new(kind, $"the spaces cannot be listed: {cause.Message}{hint}"));
+                Report(_stop.IsCancellationRequested ? null : new(kind, $"the spaces cannot be listed: {cause.Message}"));
                 _polls.MoveOn(_polls.Cursor);
             }
 

@@ -152,16 +152,6 @@ internal sealed class TopicExport(ClusterCalls calls, string topic, IProgress<lo
         }
     }
 
-    private async Task<JsonElement> ReadAsync(long from, CancellationToken cancellation)
-    {
-        var path = $"{TopicsClient.PathOf(topic)}/export?from={from}";
-        if (await calls.FindAsync(path, cancellation).ConfigureAwait(false) is { } page)
-        {
-            return page;
-        }
-
-        // If the topic exists, the node lacks the route.
-        await calls.GetAsync(TopicsClient.PathOf(topic), cancellation).ConfigureAwait(false);
-        throw new ActorClusterException(ErrorCodes.Invalid, "an export needs release 0.9 or later: upgrade the nodes");
-    }
+    private Task<JsonElement> ReadAsync(long from, CancellationToken cancellation) =>
+        calls.GetAsync($"{TopicsClient.PathOf(topic)}/export?from={from}", cancellation);
 }

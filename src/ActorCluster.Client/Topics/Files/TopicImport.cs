@@ -149,19 +149,6 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         request.Topic = topic;
         request.Id = _id;
         var repetition = request.Events.Count == 0 ? Repetition.Read : Repetition.Idempotent;
-        return new Attempts(calls, repetition).RunAsync(AttemptAsync, cancellation);
-
-        async Task<P.ImportResponse> AttemptAsync(NodeCalls node)
-        {
-            try
-            {
-                return await node.CallAsync(TopicMethods.Import, request, P.ImportResponse.Parser, level: null, cancellation)
-                    .ConfigureAwait(false);
-            }
-            catch (CallFailedException failure) when (failure.IsUnknownMethod)
-            {
-                throw CallFailedException.Of(ErrorCodes.Invalid, $"an import needs release 0.9 or later: upgrade {node.Endpoint}");
-            }
-        }
+        return calls.CallAsync(TopicMethods.Import, request, P.ImportResponse.Parser, repetition, cancellation);
     }
 }

@@ -1,4 +1,3 @@
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 
@@ -15,7 +14,5 @@ internal static class CommitCall
 
     /// <exception cref="CallFailedException">It has failed.</exception>
     public static Task<CommitResponse> CommitAsync(this NodeCalls node, CommitRequest request, CancellationToken cancellation) =>
-        node.Topics.Commits.CallAsync(
-            () => node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation),
-            () => HttpCommits.SendAsync(node, request, cancellation));
+        node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation);
 }

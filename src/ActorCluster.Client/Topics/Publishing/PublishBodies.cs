@@ -15,8 +15,6 @@ internal static class PublishBodies
             ? Repetition.Idempotent
             : Repetition.OnlyIfNotDone;
 
-    public static ReadOnlyMemory<byte> Of(P.PublishRequest request) => Json.Of(ListOf(BatchOf(request)));
-
     /// <summary>Without the list around a single event, which would count as two levels of its data's depth.</summary>
     public static ReadOnlyMemory<byte> Shallow(P.PublishRequest request)
     {

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -23,7 +22,5 @@ internal static class PublishCall
 
     /// <exception cref="CallFailedException">It has failed.</exception>
     public static Task<P.PublishResponse> PublishAsync(this NodeCalls node, P.PublishRequest request, CancellationToken cancellation) =>
-        node.Topics.CallAsync(
-            () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, cancellation),
-            () => TopicRoutes.PublishAsync(node, RouteOf(request.Topic), request, cancellation));
+        node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, cancellation);
 }

@@ -24,8 +24,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
         yield return await LoadAsync(cancellation).ConfigureAwait(false);
         await foreach (var news in SubscribeAsync(cancellation).ConfigureAwait(false))
         {
-            // A node of release 0.9 sends the events of all keys.
-            if (news.Key != key || news.Offset <= _seenOffset)
+            if (news.Offset <= _seenOffset)
             {
                 continue;
             }

@@ -80,10 +80,9 @@ internal sealed class StreamPages(ClusterCalls calls)
             return ReadAsync(path, level, cancellation);
         }
 
-        return new Attempts(calls.For(level), Repetition.Read)
-            .RunAsync(node => node.Topics.Streams.CallAsync(() => OverGrpcAsync(node), () => OverHttpAsync(node)), cancellation);
+        return new Attempts(calls.For(level), Repetition.Read).RunAsync(AskAsync, cancellation);
 
-        async Task<StreamResponse> OverGrpcAsync(NodeCalls node)
+        async Task<StreamResponse> AskAsync(NodeCalls node)
         {
             var request = RequestOf(topic, [wanted], snapshot);
             if (wanted.Claim is { } claim)
@@ -96,12 +95,9 @@ internal sealed class StreamPages(ClusterCalls calls)
                 .ConfigureAwait(false);
             return PageOf(response.Streams[0], response.LogId) with { ConfirmsCachedStates = response.ConfirmsCachedStates };
         }
-
-        async Task<StreamResponse> OverHttpAsync(NodeCalls node) =>
-            PageOf(await node.SendAsync(new(HttpMethod.Get, path, Level: level), cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>The first pages of as many of the leading keys as fit into one call, and at least one. It needs release 0.8.</summary>
+    /// <summary>The first pages of as many of the leading keys as fit into one call, and at least one.</summary>
     /// <returns>The pages, and the topic's last offset at that moment.</returns>
     public async Task<(List<StreamResponse> Pages, long LastOffset)> ReadManyAsync(
         string topic, IEnumerable<WantedStream> streams, SnapshotName? snapshot, CancellationToken cancellation)

@@ -2,7 +2,7 @@ namespace ActorCluster.Client.Wire.Batching;
 
 /// <summary>
 /// Chooses the stream for each call to one endpoint. A stream opens in the background when calls overlap, and its successor opens while
-/// it still has room. Without a stream, as with a node of release 0.7, calls are sent alone. Thread-safe.
+/// it still has room. Without a stream, as behind a proxy that refuses it, calls are sent alone. Thread-safe.
 /// </summary>
 internal sealed class CallStreams(string endpoint, HttpMessageInvoker http)
 {

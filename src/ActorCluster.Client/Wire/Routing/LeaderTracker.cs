@@ -5,7 +5,7 @@ namespace ActorCluster.Client.Wire.Routing;
 
 /// <summary>
 /// Keeps a <see cref="LeaderTable"/> current. It reads the headers of all responses, and probes endpoints in the background, so no call
-/// waits for it. A node of an earlier release sends no such headers, and goes on forwarding to its leader. Thread-safe.
+/// waits for it. Thread-safe.
 /// </summary>
 internal sealed class LeaderTracker : DelegatingHandler
 {

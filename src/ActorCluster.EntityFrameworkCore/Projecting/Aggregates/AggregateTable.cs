@@ -113,11 +113,6 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     {
         Calls.State.Get<AggregateWarnings>().Announce<T>();
         var end = await Source.ReadEndAsync(cancellation);
-        if (end.LastErasure is null)
-        {
-            throw ErasureList.Unsupported();
-        }
-
         await Markers.AddMissingAsync(Database, end.Tenant, cancellation);
         var before = await ReadProgressAsync(cancellation);
         var after = await PlanAsync(before, end, cancellation) with { Owner = OwnerTag.NewOwner(Tag) };

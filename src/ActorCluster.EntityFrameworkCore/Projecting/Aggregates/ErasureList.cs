@@ -14,30 +14,27 @@ internal sealed class ErasureList(ClusterCalls calls, string topic)
 
     public static string HashOf(string key) => StreamErasure.HashOf(key);
 
-    public static ActorClusterException Unsupported() =>
-        new(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
-
     /// <param name="from">Empty for the first page.</param>
     /// <param name="max">The size of the page.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task<ErasuresReply> ReadAsync(string from, int max, CancellationToken cancellation)
     {
-        var page = await calls.FindAsync(ProjectionSource.ErasuresPath(topic, from, max), cancellation).ConfigureAwait(false);
-        return page?.Read<ErasuresReply>() ?? throw Unsupported();
+        var page = await calls.GetAsync(ProjectionSource.ErasuresPath(topic, from, max), cancellation).ConfigureAwait(false);
+        return page.Read<ErasuresReply>();
     }
 
     /// <summary>The next erasures after one, in their order.</summary>
     public async Task<ErasuresReply> ReadAfterAsync(long erasure, int max, CancellationToken cancellation)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"{ProjectionSource.ErasuresPath(topic, from: "", max)}&after={erasure}");
-        return (await calls.FindAsync(path, cancellation).ConfigureAwait(false))?.Read<ErasuresReply>() ?? throw Unsupported();
+        return (await calls.GetAsync(path, cancellation).ConfigureAwait(false)).Read<ErasuresReply>();
     }
 
     /// <summary>
     /// A page of the streams that were erased since an erasure. It lists all erased streams unless the feed has that erasure, which it
     /// lacks after an upgrade, a restore or the topic's deletion.
     /// </summary>
-    /// <param name="followed">That erasure; null if the nodes have no feed.</param>
+    /// <param name="followed">That erasure; null if the log has no feed yet.</param>
     /// <param name="from">Empty for the first page.</param>
     /// <param name="max">The size of the page.</param>
     /// <param name="cancellation">Gives up.</param>

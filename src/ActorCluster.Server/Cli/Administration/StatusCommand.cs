@@ -78,7 +78,7 @@ internal static class StatusCommand
 
             if (rows.Length == 0)
             {
-                var reasons = MembersClient.WarningsOf(await members.NodeStatusAsync(cancellation));
+                var reasons = (await members.NodeStatusAsync(cancellation)).Warnings;
                 const string Starting = "the node knows no members yet: it reads its log, or waits to meet them";
                 Stdio.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }
@@ -88,7 +88,7 @@ internal static class StatusCommand
     }
 
     /// <summary>The status must also work without the lists of applications.</summary>
-    /// <returns>No list if the node is too old for it, or the user may not enter the space. Any other failure is the problem.</returns>
+    /// <returns>No list if the space is missing, or the user may not enter it. Any other failure is the problem.</returns>
     private static async Task<(T? List, string? Problem)> TryGetAsync<T>(ClusterCalls client, string path, CancellationToken stop)
         where T : class
     {

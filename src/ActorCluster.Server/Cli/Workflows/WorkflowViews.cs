@@ -46,7 +46,7 @@ internal static class WorkflowViews
         {
             var json = await client.GetAsync(WorkflowCommand.PathOf(parsed), cancellation);
             var found = json.Deserialize<WorkflowReply>(HttpReplies.Json)!;
-            var waits = found.Waits ?? []; // A node of an earlier release sends none.
+            var waits = found.Waits;
             return new Printout(json, () => Fields.Print(
             [
                 ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("task hub", found.TaskHub),
@@ -139,17 +139,13 @@ internal static class WorkflowViews
                     each.Accepts.Count == 0 ? "all" : Short(string.Join(", ", each.Accepts)),
                 ]);
             Stdio.Out.WriteLine($"{PlainText.Count(json.GetProperty("queued").GetInt64(), "item waits", "items wait")} for a worker");
-            foreach (var queue in QueuesOf(json.Deserialize<WorkersReply>(HttpReplies.Json)!))
+            foreach (var queue in json.Deserialize<WorkersReply>(HttpReplies.Json)!.Queues)
             {
                 var problem = queue.IsUnserved ? "no worker accepts" : "no worker has room for";
                 var age = queue.Since is null ? "" : $", queued since {queue.Since:u}";
                 Stdio.Out.WriteLine(PlainText.OneLine($"{problem} the {queue.Work}{age}"));
             }
         }));
-
-    /// <summary>A node of an earlier release sends only the unserved work.</summary>
-    private static IEnumerable<QueueReply> QueuesOf(WorkersReply reply) => reply.Queues
-        ?? reply.Unserved.Select(each => new QueueReply($"{each.Kind} '{each.Name}' {each.Version}".TrimEnd(), null, IsUnserved: true));
 
     private static string StatusOf(WorkflowReply workflow) => workflow.IsCanceling ? $"{workflow.Status}, canceled" : workflow.Status;
 

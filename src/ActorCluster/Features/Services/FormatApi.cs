@@ -11,7 +11,7 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Services;
 
 /// <summary>
-/// Shows the cluster's log format, and lets a service ask for the one that its defaults need. That takes only a login, because a service
+/// Shows the cluster's log format, and lets a service ask for that of its own release. That takes only a login, because a service
 /// of a named space may lack every permission in the default one. An operator who wants the last word holds the format.
 /// </summary>
 internal sealed class FormatApi(FormatGate formats)

@@ -67,16 +67,16 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     private static TaskHubService HubOf(Replica replica) => new(
         replica.WorkflowService, replica.View,
-        context => NamedWorker.Of(context, replica.ServiceLog, replica.Formats, replica.ServiceBoard, replica.UpkeepTime));
+        context => NamedWorker.Of(context, replica.ServiceLog, replica.ServiceBoard, replica.UpkeepTime));
 
     private static InstanceEndpoint InstancesOf(Replica replica) => new(replica.WorkflowService, replica.Gate);
 
-    private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica), replica.Formats);
+    private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica));
 
     private static ResponseEndpoint ResponsesOf(Replica replica)
     {
         var reader = replica.Services.Get<CommitReader>();
-        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Formats, replica.Settings.Requests)
+        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Settings.Requests)
         {
             Space = replica.Scope.Space,
         };

@@ -15,14 +15,11 @@ internal static class Releases
     /// <summary>This build's version and abbreviated commit hash, such as <c>0.6.0+e26fd62</c>.</summary>
     public static string Own { get; } = Shorten(Full);
 
-    /// <summary>
-    /// Describes which member runs which release; null if all run the same one. The release is empty for a member that is too old to report
-    /// it.
-    /// </summary>
+    /// <summary>Describes which member runs which release; null if all run the same one.</summary>
     public static string? Difference(IEnumerable<(string Name, string Release)> members)
     {
         var groups = members.GroupBy(member => member.Release, member => member.Name)
-            .Select(names => $"{(names.Key.Length > 0 ? names.Key : "an earlier one")} at {string.Join(", ", names)}")
+            .Select(names => $"{names.Key} at {string.Join(", ", names)}")
             .ToList();
         return groups.Count > 1 ? $"The members run different releases: {string.Join("; ", groups)}" : null;
     }

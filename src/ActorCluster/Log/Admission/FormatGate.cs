@@ -73,12 +73,6 @@ internal sealed class FormatGate(
     /// <summary>Only looks. Work that no user has asked for calls this, because <see cref="CanUseAsync"/> can end the way back.</summary>
     public bool HasAgreedOn(int format) => format <= Agreed;
 
-    /// <summary>
-    /// Only looks, too. True if a command of that format would neither be refused nor end the way back. A space agrees with its first such
-    /// command, and needs no answer from its members if the cluster has agreed.
-    /// </summary>
-    public bool IsSureOf(int format) => HasAgreedOn(format) || (HasAgreement && Cluster?.HasAgreedOn(format) == true);
-
     /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
     public bool IsOpenFor(ParsedCommand command) => HasAgreedOn(Math.Max(command.Format, Minimum)) || UnagreedLog.MayTake(command);
 

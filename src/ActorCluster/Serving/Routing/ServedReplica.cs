@@ -39,9 +39,6 @@ internal sealed class ServedReplica
 
     public NodeView View { get; }
 
-    /// <summary>Whether the log takes commands of a format that no user has asked for.</summary>
-    public Predicate<int> IsSureOfFormat { get; init; } = _ => false;
-
     public bool IsDefault => _scope.Space is null;
 
     public NodeMetrics Metrics { get; }

@@ -129,19 +129,6 @@ public sealed class CachedDecisionTests : ProductHost
     [Theory]
     [InlineData("store")]
     [InlineData("commit")]
-    public async Task A_commit_that_must_go_as_JSON_does_not_confirm_a_cached_state_by_its_version(string way)
-    {
-        using var client = WithNewDefaults(new RecordedRequests(Host) { Missing = "Commit" }.NewClient());
-        await UpdateAsync(client, "store", Product.Add(100));
-        await Cluster.Topics.DeleteAsync("products");
-        await AddElsewhereAsync(("cup", 1));
-
-        await Assert.ThrowsAsync<SoldOutException>(() => UpdateAsync(client, way, Product.Take(50)));
-    }
-
-    [Theory]
-    [InlineData("store")]
-    [InlineData("commit")]
     public async Task Events_that_the_cluster_refuses_fail_the_call_only_if_they_come_from_the_current_state(string way)
     {
         Dictionary<string, string> headers = new() { ["note"] = new('x', 5 << 20) };
@@ -295,18 +282,14 @@ public sealed class CachedDecisionTests : ProductHost
     }
 
     [Fact]
-    public async Task A_client_reads_first_without_the_defaults_or_without_the_log_format()
+    public async Task A_client_reads_first_without_the_defaults()
     {
-        await using var earlier = await ActorClusterTestHost.StartAsync();
-        RecordedRequests[] routes = [new(Host), new(earlier)];
-        using var plain = routes[0].NewClient();
-        using var unagreed = WithNewDefaults(routes[1].NewClient());
-        foreach (var client in new[] { plain, plain, unagreed, unagreed })
-        {
-            await client.Streams.Of<Product>().ExpectingNew().UpdateAsync("cup", Product.Add(1));
-        }
+        var route = new RecordedRequests(Host);
+        using var plain = route.NewClient();
+        await plain.Streams.Of<Product>().ExpectingNew().UpdateAsync("cup", Product.Add(1));
+        await plain.Streams.Of<Product>().ExpectingNew().UpdateAsync("cup", Product.Add(1));
 
-        Assert.All(routes, route => Assert.Equal(["ReadStreams", "Publish", "ReadStreams", "Publish"], route.Names));
+        Assert.Equal(["ReadStreams", "Publish", "ReadStreams", "Publish"], route.Names);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class NamelessMemberTests
         await using var cluster = await ScriptedNode.StartAsync(
             Answer(new MemberListResponse { Members = { voter, nameless } }),
             Answer(new MemberRemoveResponse()),
-            ScriptedNode.Refuse(14, "etcdserver: unhealthy cluster"),
+            ScriptedNode.Refuse(14, "etcdserver: unhealthy cluster", code: ActorCluster.Client.ErrorCodes.Unavailable),
             Answer(new MemberListResponse { Members = { voter } }),
             Answer(new MemberAddResponse()),
             Answer(new MemberListResponse { Members = { voter, new Member(nameless) { Name = "n4" } } }));

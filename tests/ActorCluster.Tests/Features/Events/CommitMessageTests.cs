@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
@@ -9,7 +9,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-/// <summary>Sends the same commits as protobuf, and as the JSON that a node of an earlier release gets.</summary>
+/// <summary>Sends the same commits as protobuf, and as the JSON of the HTTP route.</summary>
 public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode>
 {
     [Theory]
@@ -59,10 +59,12 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
             .ToRequest(node.Client.Calls.Values);
 
         Assert.False((await SendAsync(request)).IsRepeat);
-        var repeat = await PostAsync(request);
+        var json = await PostAsync(request);
+        var typed = await SendAsync(request);
 
-        Assert.True(repeat.IsRepeat);
-        Assert.Equal(repeat, await SendAsync(request));
+        Assert.True(json.GetProperty("isRepeat").GetBoolean() && typed.IsRepeat);
+        Assert.Equal(typed.Revision, json.GetProperty("revision").GetInt64());
+        Assert.Equal(typed.Batches[0].LastOffset, json.GetProperty("batches")[0].GetProperty("lastOffset").GetInt64());
     }
 
     [Fact]
@@ -91,5 +93,6 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
     private Task<CommitResponse> SendAsync(CommitRequest request) =>
         node.Client.Calls.NodeAt(0).CallAsync(CommitCall.Method, request, CommitResponse.Parser, level: null, default);
 
-    private Task<CommitResponse> PostAsync(CommitRequest request) => HttpCommits.SendAsync(node.Client.Calls.NodeAt(0), request, default);
+    private Task<JsonElement> PostAsync(CommitRequest request) =>
+        node.Client.Calls.NodeAt(0).SendAsync(new(HttpMethod.Post, CommitCall.Route, CommitBodies.Of(request)), default);
 }

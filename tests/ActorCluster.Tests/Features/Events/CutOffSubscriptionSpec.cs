@@ -15,7 +15,8 @@ public sealed class CutOffSubscriptionSpec
         var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
         await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1"), new("n2")], "");
         await using var listener = await ClientListener.StartAsync(cluster.Nodes[0]);
-        await using var other = await ScriptedNode.StartAsync(ScriptedNode.Stream($"data: {Second}\n\n"));
+        await using var other = await ScriptedNode.StartAsync(
+            context => ScriptedNode.Subscription($"{cluster.Nodes[0].Replica.View.ClusterId:x16}", 2)(context));
         await using var client = new ActorClusterClient($"{cluster.Nodes[0].Settings.Self.Client},{other.Address}");
         await cluster.Nodes[0].Topics.PublishAllAsync([new("t", [new("", "", "1"u8.ToArray())])]);
         using var patience = new CancellationTokenSource(LocalCluster.Patience);
@@ -24,7 +25,7 @@ public sealed class CutOffSubscriptionSpec
 
         await cluster.KillAsync(cluster.Nodes[1]);
         Assert.True(await events.MoveNextAsync());
-        Assert.Equal(["GET /v1/topics/t/events?from=2"], other.Calls);
+        Assert.Contains("\"fromOffset\": \"2\"", Assert.Single(other.Calls));
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var fetched = await http.PostAsync(
@@ -35,7 +36,7 @@ public sealed class CutOffSubscriptionSpec
     [Fact]
     public async Task A_subscription_that_was_sent_away_comes_back_before_it_gives_up()
     {
-        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.Stream(""), ScriptedNode.Stream($"data: {Second}\n\n"));
+        await using var cut = await ScriptedNode.StartAsync(ScriptedNode.Subscription("a"), ScriptedNode.Subscription("a", 2));
         await using var lost = await ScriptedNode.StartAsync(ScriptedNode.Lose);
         await using var client = new ActorClusterClient($"{cut.Address},{lost.Address}", retryFor: TimeSpan.Zero);
         Assert.Equal(2, (await client.Topics.SubscribeAsync("t").FirstAsync()).Offset);

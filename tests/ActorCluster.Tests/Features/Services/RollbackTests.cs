@@ -6,6 +6,7 @@ using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
+using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Events;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -14,15 +15,16 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
+using WireJson = ActorCluster.Client.Values.Json;
 
 namespace ActorCluster.Tests.Services;
 
-/// <summary>The previous release can open the data until a service names the latest defaults.</summary>
+/// <summary>The previous release can open the data until a service of this release runs.</summary>
 public sealed class RollbackTests : IAsyncLifetime
 {
-    private const string Held = "the setting hold-log-format of n1 holds the data at format 10";
-    private const ReleaseDefaults Previous = (ReleaseDefaults)LogFormat.Minimum;
-    private const ReleaseDefaults Latest = (ReleaseDefaults)LogFormat.Known;
+    private const string Held = "the setting hold-log-format of n1 holds the data at format 11";
+    private const string Open = "The data has log format 11, and can return to release 0.11.";
+    private const string Refusal = "this service needs nodes of release 0.12 or later: update the nodes first";
 
     private readonly List<EventNode> _nodes = [];
     private readonly List<IHost> _hosts = [];
@@ -39,63 +41,72 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     /// <summary>Extend the program when a change touches what a program of the previous release does.</summary>
-    [Theory]
-    [InlineData(Previous)]
-    [InlineData(null)]
-    public async Task A_program_of_the_previous_release_leaves_the_way_back_open(ReleaseDefaults? defaults)
+    [Fact]
+    public async Task Under_a_hold_a_service_is_healthy_and_does_all_that_the_previous_release_could()
     {
-        var node = await StartNodeAsync("snapshot.entries = 20");
+        var node = await StartNodeAsync("snapshot.entries = 20, hold-log-format = on");
         await node.Client.Spaces.CreateAsync("tenant");
 
-        await Task.WhenAll(RunProgramAsync(node, defaults, "default"), RunProgramAsync(node, defaults, "tenant"));
+        await Task.WhenAll(RunProgramAsync(node, "default"), RunProgramAsync(node, "tenant"));
         await node.Client.Spaces.RestoreAsync("copy", await BackUpAsync(node), new() { FromSpace = "tenant" });
 
-        var status = await StatusOfAsync(node);
-        Assert.Equal("The data has log format 10, and can return to release 0.10.", status.Describe());
+        Assert.Equal($"{Open} It is held there by n1.", (await StatusOfAsync(node)).Describe());
         Assert.True(node.Node.Replica.Formats.HasAgreedOn(LogFormat.Minimum));
         Assert.DoesNotContain(await node.Node.Replica.AuditAsync(), record => record.Change.Action == "cluster.format");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_start_of_a_service_with_the_latest_defaults_ends_it_on_record(bool hasWorker)
+    [Fact]
+    public async Task A_service_of_the_previous_release_gets_its_format_and_leaves_the_way_back_open()
     {
         var node = await StartNodeAsync();
 
-        await Build(node, Latest, hasWorker).StartAsync();
+        await PutAsync(node, FormatStatus.Path, new FormatRequest("desk", LogFormat.Minimum));
 
-        Assert.Equal("The data has log format 11, and cannot return to a release before 0.11.", (await StatusOfAsync(node)).Describe());
-        var record = Assert.Single(await node.Node.Replica.StoredAuditAsync(), each => each.Change.Action == "cluster.format");
-        Assert.Equal(("service desk", "format=11", "127.0.0.1"), (record.Change.Target, record.Change.Details, record.Caller.Address));
+        Assert.True(node.Node.Replica.Formats.HasAgreedOn(LogFormat.Minimum));
+        Assert.Equal(Open, (await StatusOfAsync(node)).Describe());
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_held_format_refuses_such_a_service_with_the_cause(bool hasWorker)
+    public async Task The_start_of_a_service_ends_it_on_record(bool hasWorker)
     {
-        var node = await StartNodeAsync("hold-log-format = on");
+        var node = await StartNodeAsync();
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Build(node, Latest, hasWorker).StartAsync());
+        await Build(node, hasWorker).StartAsync();
 
-        Assert.Equal($"the defaults of 0.11 need log format 11, but {Held}", refusal.Message);
-        Assert.Empty(node.Node.Replica.WorkflowService.Sessions);
-        Assert.EndsWith("can return to release 0.10. It is held there by n1.", (await StatusOfAsync(node)).Describe());
+        Assert.Equal("The data has log format 12, and cannot return to a release before 0.12.", (await StatusOfAsync(node)).Describe());
+        var record = Assert.Single(await node.Node.Replica.StoredAuditAsync(), each => each.Change.Action == "cluster.format");
+        Assert.Equal(("service desk", "format=12", "127.0.0.1"), (record.Change.Target, record.Change.Details, record.Caller.Address));
+    }
+
+    [Theory]
+    [InlineData(200, """{"format": 11, "latest": 11, "heldBy": [], "waitsFor": []}""")]
+    [InlineData(404, """{"error": "there is no route", "code": "not_found"}""")]
+    public async Task A_service_refuses_a_node_of_an_earlier_release_before_it_writes(int status, string response)
+    {
+        await using var earlier = await ScriptedNode.StartAsync(ScriptedNode.Json(status, response));
+        var host = Build($"{earlier.Address};FollowLeader=false", hasWorker: false);
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Equal(Refusal, refusal.Message);
+        Assert.All(earlier.Calls, call => Assert.StartsWith("GET ", call));
+        Assert.Contains($"break   {Refusal}", (await CheckAsync(Build(earlier.Address, hasWorker: false))).Output);
     }
 
     [Fact]
     public async Task A_start_that_is_refused_a_name_leaves_the_way_back_open()
     {
         var node = await StartNodeAsync();
-        await Build(node, Previous, hasWorker: true).StartAsync();
-        var second = Build(node, Latest, hasWorker: true, name: "second");
+        await PutAsync(node, "/v1/topics/tickets/groups/handling/owner", new OwnerClaim("desk", []));
+        var second = Build(node, hasWorker: true, name: "second");
 
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => second.StartAsync());
 
         Assert.Contains("belongs to service 'desk'", refusal.Message);
         var overview = await node.CallAsync(200, "GET /ui/api/overview");
-        Assert.Equal("The data has log format 10, and can return to release 0.10.", overview.GetProperty("rollback").GetString());
+        Assert.Equal(Open, overview.GetProperty("rollback").GetString());
     }
 
     [Fact]
@@ -111,7 +122,7 @@ public sealed class RollbackTests : IAsyncLifetime
         await own.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "+spaces/acme/"));
         await own.Auth.EnableAsync();
 
-        await Build($"{node.Node.Settings.Self.Client};Space=acme;User=shop;Password=secret", Latest, hasWorker: false).StartAsync();
+        await Build($"{node.Node.Settings.Self.Client};Space=acme;User=shop;Password=secret", hasWorker: false).StartAsync();
 
         var record = await Eventually.GetAsync("the members have agreed", async () =>
             (await node.Node.Replica.StoredAuditAsync()).SingleOrDefault(each => each.Change.Action == "cluster.format"));
@@ -119,7 +130,7 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_names_a_member_that_has_never_answered_and_gets_its_format_once_that_is_back()
+    public async Task A_service_is_healthy_without_a_member_that_has_never_answered_and_gets_its_format_once_that_is_back()
     {
         await using var cluster = await LocalCluster.StartAsync("");
         await cluster.KillAsync(cluster.Nodes[2]);
@@ -129,20 +140,15 @@ public sealed class RollbackTests : IAsyncLifetime
         var listener = await ClientListener.StartAsync(node);
         try
         {
-            using var host = Build($"{node.Settings.Self.Client}", Latest, hasWorker: false);
-            var health = host.Services.GetRequiredService<HealthCheckService>();
+            using var host = Build($"{node.Settings.Self.Client}", hasWorker: false);
 
             await host.StartAsync();
 
-            await Eventually.HoldsAsync("the instance names the member", WaitsForMemberAsync);
+            await WhenHealthyAsync(host);
+            Assert.Equal(["n3"], node.Replica.Formats.Status.WaitsFor);
             Assert.False(node.Replica.Formats.HasAgreedOn(LogFormat.Known));
             await cluster.StartNodesAsync([new("n3")]);
-            await Eventually.HoldsAsync("the instance waits no longer", async () => !await WaitsForMemberAsync());
             await Eventually.HoldsAsync("the members have agreed", () => node.Replica.Formats.HasAgreedOn(LogFormat.Known));
-
-            async Task<bool> WaitsForMemberAsync() =>
-                (await health.CheckHealthAsync()).Entries[ActorClusterServiceDeclaration.HealthCheck] is
-                { Status: HealthStatus.Degraded, Description: { } problem } && problem.Contains("upgrade or start n3");
         }
         finally
         {
@@ -151,48 +157,46 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_space_takes_the_format_from_its_worker_and_passes_it_to_the_cluster_that_restores_it()
+    public async Task A_space_passes_its_format_to_the_cluster_that_restores_it()
     {
         var (source, open, held) = (await StartNodeAsync(), await StartNodeAsync(), await StartNodeAsync("hold-log-format = on"));
-        await source.Client.Spaces.CreateAsync("used");
-        await Build(source, Latest, hasWorker: true, "used").StartAsync();
+        await Build(source, hasWorker: true).StartAsync();
         await source.Client.Spaces.CreateAsync("idle");
         var backup = (await BackUpAsync(source)).ToArray();
 
-        await RestoreAsync(held, "idle");
-        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => RestoreAsync(held, "used"));
-        await RestoreAsync(open, "used");
+        await RestoreAsync(held, "idle", from: "idle");
+        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => RestoreAsync(held, "used", from: "default"));
+        await RestoreAsync(open, "used", from: "default");
 
-        Assert.EndsWith($"space 'used' is not restored: this needs log format 11, but {Held}", refusal.Message);
-        Assert.Equal((10, 11), ((await StatusOfAsync(held)).Format, (await StatusOfAsync(open)).Format));
+        Assert.EndsWith($"space 'used' is not restored: this needs log format 12, but {Held}", refusal.Message);
+        Assert.Equal((11, 12), ((await StatusOfAsync(held)).Format, (await StatusOfAsync(open)).Format));
         var trail = await open.Node.Replica.StoredAuditAsync();
         Assert.Contains(trail, each => each.Change.Text() == "cluster.format the restore of space used");
 
-        Task RestoreAsync(EventNode node, string space) =>
-            node.Client.Spaces.RestoreAsync(space, new MemoryStream(backup), new SpaceRestoreOptions { FromSpace = space });
+        Task RestoreAsync(EventNode node, string space, string from) =>
+            node.Client.Spaces.RestoreAsync(space, new MemoryStream(backup), new SpaceRestoreOptions { FromSpace = from });
     }
 
     [Theory]
-    [InlineData("", 0, "note    this build moves the data to log format 11 at its start: no node can return to 0.10")]
-    [InlineData("hold-log-format = on", 1, $"break   the service would not start: the defaults of 0.11 need log format 11, but {Held}")]
-    public async Task A_check_says_so_beforehand_and_changes_nothing(string settings, int exitCode, string line)
+    [InlineData("", true)]
+    [InlineData("hold-log-format = on", false)]
+    public async Task A_check_says_so_beforehand_and_changes_nothing(string settings, bool hasNote)
     {
+        const string Note = "note    this build moves the data to log format 12 at its start: no node can return to 0.11";
         var node = await StartNodeAsync(settings);
 
-        var (code, output) = await CheckAsync(Build(node, Latest, hasWorker: true));
+        var (code, output) = await CheckAsync(Build(node, hasWorker: true));
 
-        Assert.Contains(line, output);
-        Assert.Equal((exitCode, 10), (code, (await StatusOfAsync(node)).Format));
-        Assert.DoesNotContain("log format", (await CheckAsync(Build(node, Previous, hasWorker: true))).Output);
+        Assert.Equal((0, hasNote, 11), (code, output.Contains(Note), (await StatusOfAsync(node)).Format));
     }
 
     [Fact]
     public async Task A_check_has_no_note_once_the_step_is_taken()
     {
         var node = await StartNodeAsync();
-        await Build(node, Latest, hasWorker: false).StartAsync();
+        await Build(node, hasWorker: false).StartAsync();
 
-        Assert.DoesNotContain("log format", (await CheckAsync(Build(node, Latest, hasWorker: true))).Output);
+        Assert.DoesNotContain("log format", (await CheckAsync(Build(node, hasWorker: true))).Output);
     }
 
     private static async Task<(int Code, string Output)> CheckAsync(IHost host)
@@ -201,6 +205,12 @@ public sealed class RollbackTests : IAsyncLifetime
         var code = await new CheckCommand(host.Services, output, TextWriter.Null).RunAsync([], default);
         return (code, $"{output}");
     }
+
+    private static Task WhenHealthyAsync(IHost host) => Eventually.HoldsAsync("the instance is healthy", async () =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status == HealthStatus.Healthy);
+
+    private static Task PutAsync(EventNode node, string path, object body) =>
+        node.Client.Calls.SendAsync(new(HttpMethod.Put, path, WireJson.Lenient(body)), Repetition.Read, default);
 
     private static async Task<FormatStatus> StatusOfAsync(EventNode node) =>
         (await node.Client.Calls.GetAsync(FormatStatus.Path, default)).Read<FormatStatus>();
@@ -219,16 +229,18 @@ public sealed class RollbackTests : IAsyncLifetime
         undo.Add("close", () => context.UpdateAsync<Ticket>(id, _ => [new Closed()]));
         _ = context.CallSubOrchestratorAsync("failing");
         await context.CallActivityAsync("notify");
+        await context.WaitUntilAsync<Ticket>(id, ticket => ticket is { IsOpen: true });
         context.SetCustomStatus("waits");
         var outcome = await context.WaitForExternalEvent<string>("outcome");
-        await context.UpdateAsync<Ticket>(id, _ => outcome == "refuse" ? throw new InvalidOperationException("refused") : [new Closed()]);
+        await context.UpdateAsync<Ticket>(id, _ => outcome == "refuse" ? throw new TicketRefusedException() : [new Closed()]);
         return outcome;
     });
 
-    private async Task RunProgramAsync(EventNode node, ReleaseDefaults? defaults, string space)
+    private async Task RunProgramAsync(EventNode node, string space)
     {
-        var host = Build(node, defaults, hasWorker: true, space);
+        var host = Build(node, hasWorker: true, space);
         await host.StartAsync();
+        await WhenHealthyAsync(host);
         var cluster = host.Services.GetRequiredService<IActorCluster>();
         var workflows = host.Services.GetRequiredService<DurableTaskClient>();
         await Task.WhenAll(new[] { "solve", "refuse", "cancel" }.Select(async id =>
@@ -247,7 +259,7 @@ public sealed class RollbackTests : IAsyncLifetime
 
             await workflows.WaitForInstanceCompletionAsync(id);
         }));
-        await workflows.PurgeInstanceAsync("solve");
+        await workflows.PurgeInstanceAsync("solve", new PurgeInstanceOptions(Recursive: true));
         await cluster.Streams.EraseAsync("tickets", "solve");
         await cluster.Keys.PutAsync("key", "value");
         await host.StopAsync();
@@ -261,19 +273,16 @@ public sealed class RollbackTests : IAsyncLifetime
         return node;
     }
 
-    private IHost Build(EventNode node, ReleaseDefaults? defaults, bool hasWorker, string space = "default", string name = "desk") =>
-        Build($"{node.Node.Settings.Self.Client};Space={space}", defaults, hasWorker, name);
+    private IHost Build(EventNode node, bool hasWorker, string space = "default", string name = "desk") =>
+        Build($"{node.Node.Settings.Self.Client};Space={space}", hasWorker, name);
 
-    private IHost Build(string connection, ReleaseDefaults? defaults, bool hasWorker, string name = "desk")
+    private IHost Build(string connection, bool hasWorker, string name = "desk")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient($"Endpoints={connection}");
-        if (defaults is { } release)
-        {
-            builder.Services.AddActorClusterService(name, release, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
-        }
-
-        builder.Services.AddAggregate<Ticket>().AddConsumer<StartHandling>("handling");
+        builder.Services.AddActorClusterService(
+            name, ReleaseDefaults.V0_11, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
+        builder.Services.AddAggregate<Ticket>().AddRefusal<TicketRefusedException>(status: 409).AddConsumer<StartHandling>("handling");
         if (hasWorker)
         {
             builder.Services.AddWorkflows(tasks => tasks
@@ -298,6 +307,8 @@ public sealed class RollbackTests : IAsyncLifetime
 
         public Ticket Apply(Closed closed) => this with { IsOpen = false };
     }
+
+    private sealed class TicketRefusedException : Exception;
 
     private sealed class StartHandling : ITopicHandler<Opened>
     {

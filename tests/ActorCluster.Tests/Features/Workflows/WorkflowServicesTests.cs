@@ -2,7 +2,6 @@ using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Commits;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Workflows;
@@ -38,12 +37,9 @@ public sealed class WorkflowServicesTests : PatientTestKit
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
         _hub = new(service, _bench.View, _ => null);
         _instances = new(service, _bench.Gate);
-        var olderPeer = new FakePeers((_, _) => new Abilities(LogFormat.Minimum, 0), "n2");
-        var formats = new FormatGate(
-            olderPeer, () => LogFormat.Minimum, () => Task.CompletedTask, _ => throw new InvalidOperationException("an agreement"));
-        _commits = new(WorkflowCommits.Read, _bench.Gate, _bench, capacity, formats, settings.Requests);
+        _commits = new(WorkflowCommits.Read, _bench.Gate, _bench, capacity, settings.Requests);
         _responses = new(new(service), _commits);
-        _workers = new(service, _responses, formats);
+        _workers = new(service, _responses);
         _api = new(_bench, service);
     }
 
@@ -70,18 +66,6 @@ public sealed class WorkflowServicesTests : PatientTestKit
         var read = await _bench.ReadAsync(new EventsQuery("orders", new Offset(1), 10, 1000), Consistency.Local, default);
         Assert.Equal("placed", Assert.Single(((EventsResult)read.Result!).Events).Type);
         await stream.CancelAsync(working);
-    }
-
-    [Fact]
-    public async Task A_reported_stall_takes_no_entry_while_a_member_lacks_its_format()
-    {
-        var entries = 0;
-        _bench.Applied += () => entries++;
-        var report = new WorkReport { Stalls = { new Stall { InstanceId = "o-1", ExecutionId = "e", Cause = "it has thrown" } } };
-
-        await _workers.ReportWork(new(report), _bench.Call().Unary);
-
-        Assert.Equal(0, entries);
     }
 
     /// <summary>Waits for the next turn, and returns a response to it.</summary>

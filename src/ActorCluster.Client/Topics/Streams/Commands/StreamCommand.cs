@@ -129,9 +129,9 @@ internal sealed class StreamCommand<T>(
         HandlerLoads.In(calls.Space)?.Forget(topic, key);
         UnreadStates.Of(calls).NoteDecided<T>(calls, topic, key, stream, basis.IsUnread);
 
-        // Only the cluster knows the time and offset of an event. A node of release 0.8 keeps one trace for a whole commit.
+        // Only the cluster knows the time and offset of an event.
         var hasOwnIds = Array.Exists(decided, each => each is NewEvent { MessageId.Length: > 0 });
-        var isAlone = hasOwnIds || request.CalculateSize() > EventWire.MaxCopiedBytes || (stream.LogId == 0 && request.Traceparent != "");
+        var isAlone = hasOwnIds || request.CalculateSize() > EventWire.MaxCopiedBytes;
         var isBuiltOn = (basis.HasSuccessor || UnreadStates.Of(calls).AreOn) && !isAlone && !_type.NeedsMetadata;
         var after = isBuiltOn ? fold.Finish() : null;
         return new(fold.State, new(request, cancellation)

@@ -16,7 +16,7 @@ namespace ActorCluster.Core.Events.Groups;
 internal sealed record RequireDelivery(string Topic, string Group, string Member, long Generation, long Offset, int Delivery)
     : RuleOperation
 {
-    /// <summary>Clients up to release 0.8 tell this conflict from a failed condition by the beginning of its message.</summary>
+    /// <summary>Begins the message of this conflict.</summary>
     public const string Ended = "the delivery has ended";
 
     public SettleEvents Acknowledgement => new(Topic, Group, Member, Generation, Settlement.Acknowledge, [Offset]);

@@ -50,7 +50,7 @@ internal sealed class UsableSpacesApi(
             where plans.IsServed(space.Layout) && IsListed(space.Name)
             select new UsableSpace(space.Name, $"{space.Incarnation}", AppliedIn(space.Layout)));
 
-        // Clients of release 0.7 know no pauses, so the node leaves out the spaces that only a wildcard matches.
+        // A client does not serve the paused spaces that only a wildcard matches.
         usable = usable.ConvertAll(space => space with { IsPaused = pause.Covers(space.Name) })
             .FindAll(space => pattern.Serves(space.Name, space.IsPaused));
         var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}/{space.IsPaused}")]):x}";
@@ -65,8 +65,7 @@ internal sealed class UsableSpacesApi(
         bool IsListed(string name) => pattern.Matches(name) && caller?.MayUse(name) != false;
     }
 
-    /// <summary>A node of release 0.6 reports only its awake replicas.</summary>
     private long AppliedIn(Layout layout) => layout.All.Select(seat => beats.Of(seat.Node))
-        .Select(beat => beat?.Held?.GetValueOrDefault(layout.Group) ?? beat?.Replicas.GetValueOrDefault(layout.Group)?.Applied ?? 0)
+        .Select(beat => beat?.Held.GetValueOrDefault(layout.Group) ?? 0)
         .Append(held.Find(layout.Group)?.Applied ?? 0).Max();
 }

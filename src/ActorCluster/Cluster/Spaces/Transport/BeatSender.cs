@@ -31,7 +31,6 @@ internal sealed class BeatSender(
     {
         var beat = new NodeBeat(zone, control.IsAside, kafka.Current, view.Machine.Applied.Index.Value, [], [])
         {
-            Held = [],
             IsPlanConfirmed = isPlanConfirmed,
         };
         foreach (var hosted in held.All)

@@ -16,11 +16,11 @@ namespace ActorCluster.Spaces.Transport;
 internal sealed record NodeBeat(
     string Zone, bool IsAside, string? Kafka, long Applied, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas)
 {
-    /// <summary>The sizes of the sleeping replicas, by group. Release 0.6 sends none.</summary>
+    /// <summary>The sizes of the sleeping replicas, by group.</summary>
     public Dictionary<ulong, long> SleptBytes { get; init; } = [];
 
-    /// <summary>Every group that it holds, with the last entry that it is known to have applied. Null from release 0.6.</summary>
-    public Dictionary<ulong, long>? Held { get; init; }
+    /// <summary>Every group that it holds, with the last entry that it is known to have applied.</summary>
+    public Dictionary<ulong, long> Held { get; init; } = [];
 
     /// <inheritdoc cref="PlanView.IsConfirmed"/>
     public bool IsPlanConfirmed { get; init; }
@@ -71,11 +71,9 @@ internal sealed class NodeBeats(ReplicaGroup cluster, Courier courier, TimeProvi
     public long? SleptBytesOf(NodeId peer, ulong group) =>
         Of(peer) is { } beat && beat.SleptBytes.TryGetValue(group, out var bytes) ? bytes : null;
 
-    /// <summary>No space can be rebuilt while a member runs release 0.6, so such a node confirms every group.</summary>
     public GroupWitness WitnessOf(NodeId peer, ulong group) => Of(peer) switch
     {
-        { Held: null } => GroupWitness.Confirms,
-        { Held: { } held } beat when held.ContainsKey(group) => beat.IsPlanConfirmed ? GroupWitness.Confirms : GroupWitness.Holds,
+        { } beat when beat.Held.ContainsKey(group) => beat.IsPlanConfirmed ? GroupWitness.Confirms : GroupWitness.Holds,
         _ => GroupWitness.None,
     };
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
-using ActorCluster.Core.Formats;
 using ActorCluster.Grpc;
 
 namespace ActorCluster.Events.Routes;
@@ -11,12 +10,8 @@ namespace ActorCluster.Events.Routes;
 /// </summary>
 internal static class RequiredLog
 {
-    /// <summary>The ID of the call's log if a commit there can confirm a state that its client has not read; otherwise 0.</summary>
-    public static ulong OfCachedStates(UnaryCall call)
-    {
-        var replica = call.Target.Served;
-        return replica.IsSureOfFormat(LogFormat.ThatAdded(LogKind.RequireStreamEnd)) ? replica.View.ClusterId : 0;
-    }
+    /// <summary>The log in which a commit confirms a state that its client has not read; 0 until the node knows its ID.</summary>
+    public static ulong OfCachedStates(UnaryCall call) => call.Target.Served.View.ClusterId;
 
     /// <exception cref="GrpcException">The call names another log, or this node does not know its own yet.</exception>
     public static void Check(UnaryCall call)

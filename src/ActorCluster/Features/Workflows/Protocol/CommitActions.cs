@@ -1,10 +1,8 @@
 using ActorCluster.Access;
 using ActorCluster.Admission;
-using ActorCluster.Audit;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rules;
@@ -39,13 +37,10 @@ internal sealed record TurnCommit(
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
 internal sealed class CommitActions(
-    CommitReader read, AccessGate gate, IClientCommands commands, NodeCapacity capacity, FormatGate formats, RequestSettings limits)
+    CommitReader read, AccessGate gate, IClientCommands commands, NodeCapacity capacity, RequestSettings limits)
 {
     /// <summary>The name of the space; null for the default space.</summary>
     public string? Space { get; init; }
-
-    /// <summary>Whether the members can record the turn after a commit in the commit's entry.</summary>
-    public bool TakeFollowingTurns => formats.IsSureOf(LogFormat.ThatAdded(LogKind.ShortDecisions));
 
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
@@ -112,20 +107,6 @@ internal sealed class CommitActions(
         {
             return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
         }
-    }
-
-    /// <summary>Why the members cannot record a response's waits for states yet; null if they can, or if it has none.</summary>
-    public async ValueTask<WorkflowFailure?> ObstacleOfWaitsAsync(CompleteWork response, CancellationToken cancellation)
-    {
-        if (WorkflowCoding.KindOf(response) != LogKind.StateWaits)
-        {
-            return null;
-        }
-
-        var need = new FormatNeed("a workflow's wait for a state", AuditedCall.Current?.Caller);
-        return await formats.RequireAsync(LogFormat.ThatAdded(LogKind.StateWaits), need, cancellation) is { } refusal
-            ? new(WorkflowNames.Stalled, $"its wait for a state cannot begin: {refusal}")
-            : null;
     }
 
     private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, AddedHeaders headers)

@@ -1,12 +1,8 @@
 using System.Text.Json;
-using ActorCluster.Access;
-using ActorCluster.Admission;
-using ActorCluster.Audit;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
@@ -17,12 +13,8 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Workflows.Protocol;
 
-/// <summary>
-/// The stream of a named service's worker. It needs the ownership of its names, makes its space agree on the log format of its defaults,
-/// and ends when its instance is silent.
-/// </summary>
-internal sealed class NamedWorker(
-    WorkerIdentity identity, FormatNeed need, ServiceLog log, FormatGate formats, Silence silence, TimeProvider time)
+/// <summary>The stream of a named service's worker. It needs the ownership of its names, and ends when its instance is silent.</summary>
+internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silence silence, TimeProvider time)
 {
     private const int TicksPerClaim = 5;
 
@@ -34,7 +26,6 @@ internal sealed class NamedWorker(
     /// <summary>Null until the worker is admitted.</summary>
     private volatile ClaimNames? _renewal;
     private volatile bool _wasSilent;
-    private volatile bool _hasDeclaredCompleted;
 
     /// <summary>Null once it is stored. Two builds with different periods must not overwrite each other at each renewal.</summary>
     private volatile KeepWorkflows? _unstoredRetention;
@@ -47,11 +38,9 @@ internal sealed class NamedWorker(
     /// <summary>Whether the stream has ended because the instance was silent.</summary>
     public bool WasSilent => _wasSilent;
 
-    private int NeededFormat => Math.Min(identity.Defaults, LogFormat.Known);
-
     /// <summary>Null for a worker of no named service.</summary>
     /// <exception cref="GrpcException">The header is invalid.</exception>
-    public static NamedWorker? Of(HttpContext context, ServiceLog log, FormatGate formats, ServiceBoard board, TimeProvider time)
+    public static NamedWorker? Of(HttpContext context, ServiceLog log, ServiceBoard board, TimeProvider time)
     {
         if (context.Request.Headers[WorkerProtocol.ServiceHeader].ToString() is not { Length: > 0 } header)
         {
@@ -59,23 +48,20 @@ internal sealed class NamedWorker(
         }
 
         var identity = Parse(header);
-        var need = ServiceLog.NeedOf(identity.Claim.Service, RequestAudit.CallerOf(context));
-        return new(identity, need, log, formats, board.Hear(identity.Instance, identity.SilenceTimeoutMs), time);
+        return new(identity, log, board.Hear(identity.Instance, identity.SilenceTimeoutMs), time);
     }
 
-    /// <returns>The worker with its defaults. While a member is older, the nodes keep their earlier rules for it.</returns>
-    /// <exception cref="GrpcException">Another service owns one of the worker's names, or a member holds the format.</exception>
+    /// <returns>The worker with its defaults.</returns>
+    /// <exception cref="GrpcException">Another service owns one of the worker's names.</exception>
     public async Task<Worker> AdmitAsync(Worker worker, CancellationToken cancellation)
     {
         var claim = ServiceLog.ClaimOf(identity.Claim, [.. worker.Filters.Select(each => NameOf(each, worker.Hub))]);
-        await RefuseIfHeldAsync();
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
         _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs)
         {
             CoversCanceled = identity.KeepCompletedMs > 0 && new NewDefaults((ReleaseDefaults)identity.Defaults).ExpiresCanceledWorkflows,
         };
-        var hasFormat = await formats.RequireAsync(NeededFormat, need, cancellation) is null;
-        await DeclareRetentionAsync(Consistency.Linearizable, hasFormat, cancellation);
+        await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
         _renewal = ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served);
         return worker with { Defaults = identity.Defaults, KeepCompletedMs = identity.KeepCompletedMs };
     }
@@ -126,51 +112,17 @@ internal sealed class NamedWorker(
         _ => new(NameKind.Entity, hub, filter.Name),
     };
 
-    /// <summary>This precedes the claim, which may take names from a service that works.</summary>
-    private async Task RefuseIfHeldAsync()
-    {
-        var cluster = formats.Cluster ?? formats;
-        if (NeededFormat <= LogFormat.Minimum || cluster.HasAgreedOn(NeededFormat))
-        {
-            return;
-        }
-
-        if (await cluster.ReadStatusAsync() is { HeldBy.Length: > 0 } status)
-        {
-            var refusal = $"the service's defaults need log format {NeededFormat}, but {status.Hold}";
-            throw new GrpcException(GrpcStatusCode.FailedPrecondition, refusal);
-        }
-    }
-
     private async Task RenewAsync(ClaimNames renewal, CancellationToken cancellation)
     {
         await ClaimAsync(renewal, Consistency.Local, cancellation);
-        await DeclareRetentionAsync(Consistency.Local, formats.HasAgreedOn(NeededFormat), cancellation);
-        try
-        {
-            await formats.RequireAsync(NeededFormat, need, cancellation);
-        }
-        catch (ReadUnavailableException)
-        {
-            // Only a majority can agree on the format. The worker keeps its stream through an election, and the next renewal asks again.
-        }
+        await DeclareRetentionAsync(Consistency.Local, cancellation);
     }
 
-    /// <summary>Until the members have agreed on the service's format, its period covers only completed instances.</summary>
-    private async Task DeclareRetentionAsync(Consistency level, bool hasFormat, CancellationToken cancellation)
+    private async Task DeclareRetentionAsync(Consistency level, CancellationToken cancellation)
     {
-        if (_unstoredRetention is not { } retention)
+        if (_unstoredRetention is { } retention && await log.TryDeclareAsync(retention, level, cancellation))
         {
-            return;
-        }
-
-        if (hasFormat || !retention.CoversCanceled)
-        {
-            _unstoredRetention = await log.TryDeclareAsync(retention, level, cancellation) ? null : retention;
-        }
-        else if (!_hasDeclaredCompleted)
-        {
-            _hasDeclaredCompleted = await log.TryDeclareAsync(retention with { CoversCanceled = false }, level, cancellation);
+            _unstoredRetention = null;
         }
     }
 

@@ -104,11 +104,6 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         }
 
         var response = await ReadTurnAsync(wire.CompletionToken, wire, call);
-        if (await commits.ObstacleOfWaitsAsync(response, call.RequestAborted) is { } obstacle)
-        {
-            return DropTurnAsync(wire.CompletionToken, obstacle);
-        }
-
         return responses.RecordAsync(response with { TurnAfterCommit = following }, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
     }
 
@@ -118,17 +113,15 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         var wire = P.OrchestratorResponse.Parser.ParseFrom(completion.Turn);
         var basis = BasisOf(completion);
         var isWhole = wire is { IsPartial: false, ChunkIndex: null or 0 };
-        return isWhole && BrokenCallIn(wire) is null
-            && await ReadTurnAsync(token, wire, call) is { Refusal: null } response
-            && await commits.ObstacleOfWaitsAsync(response, call.RequestAborted) is null
-                ? new(basis, completion.EarlyUnixMs, response.Events)
-                : null;
+        return isWhole && BrokenCallIn(wire) is null && await ReadTurnAsync(token, wire, call) is { Refusal: null } response
+            ? new(basis, completion.EarlyUnixMs, response.Events)
+            : null;
     }
 
-    /// <summary>Returns null for a response that is left to an ordinary turn, such as before log format 11.</summary>
-    private IReadOnlyList<WorkflowEvent>? ReadFollowingTurn(Completion completion)
+    /// <summary>Returns null for a response that is left to an ordinary turn.</summary>
+    private static List<WorkflowEvent>? ReadFollowingTurn(Completion completion)
     {
-        if (completion.TurnAfterCommit.IsEmpty || !commits.TakeFollowingTurns)
+        if (completion.TurnAfterCommit.IsEmpty)
         {
             return null;
         }

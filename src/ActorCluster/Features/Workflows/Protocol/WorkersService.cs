@@ -1,7 +1,5 @@
-using ActorCluster.Admission;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using Google.Protobuf;
@@ -9,7 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation, graceful stops and batches of responses.</summary>
-internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses, FormatGate formats)
+internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses)
 {
     /// <summary>Each completion is a command of its own, so a stale one does not affect the others.</summary>
     public async ValueTask<IMessage?> CompleteWork(UnaryRequest message, UnaryCall call)
@@ -67,14 +65,9 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         }
     }
 
-    /// <summary>No user has asked for these, so they must not make the members agree on a format.</summary>
-    private IEnumerable<ReportStall> StallsOf(WorkReport report)
-    {
-        var stalls = formats.HasAgreedOn(LogFormat.ThatAdded(LogKind.ReportStall)) ? report.Stalls : [];
-        return stalls.Take(WorkerProtocol.MaxStalls)
-            .Where(stall => WorkflowNames.CheckId(stall.InstanceId) is null && stall.ExecutionId.Length <= WorkflowNames.MaxLength)
-            .Select(stall => new ReportStall(stall.InstanceId, stall.ExecutionId, stall.TurnUnixMs, ReportStall.Shorten(stall.Cause)));
-    }
+    private static IEnumerable<ReportStall> StallsOf(WorkReport report) => report.Stalls.Take(WorkerProtocol.MaxStalls)
+        .Where(stall => WorkflowNames.CheckId(stall.InstanceId) is null && stall.ExecutionId.Length <= WorkflowNames.MaxLength)
+        .Select(stall => new ReportStall(stall.InstanceId, stall.ExecutionId, stall.TurnUnixMs, ReportStall.Shorten(stall.Cause)));
 
     private static List<WorkflowOperation> OperationsOf(WorkReport report, List<WorkToken> running)
     {
