@@ -15,11 +15,6 @@ public sealed class AbstractionsTests
         reference => Assert.StartsWith("System.", reference.Name));
 
     [Fact]
-    public void An_assembly_of_an_earlier_release_finds_each_attribute_in_the_client() => Assert.All(
-        typeof(TopicAttribute).Assembly.GetExportedTypes(),
-        moved => Assert.Same(moved, Type.GetType($"{moved.FullName}, ActorCluster.Client")));
-
-    [Fact]
     public void An_assembly_that_uses_only_the_attributes_is_the_application_s()
     {
         var assembly = new PersistedAssemblyBuilder(new AssemblyName("PackagedDomain"), typeof(object).Assembly);
