@@ -1,6 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -17,8 +16,8 @@ public static class ErrorMiddleware
     /// Responds with problem details if the rest of a request fails with an error of the cluster or of the workflow client: 404 for
     /// something missing, 409 for a conflict, and 503 for an outage, an overload or a full cluster. The member <c>code</c> is one of
     /// <see cref="ErrorCodes"/>. The error's own message can name nodes and data, so only the log gets it. All other exceptions pass,
-    /// because they are the service's own faults, such as a missing permission. With the defaults of 0.11, a declared refusal gets the
-    /// status of its <c>AddRefusal</c>, the code <c>refused</c>, and its own message.
+    /// because they are the service's own faults, such as a missing permission. A declared refusal gets the status of its
+    /// <c>AddRefusal</c>, the code <c>refused</c>, and its own message.
     /// </summary>
     /// <param name="app">The pipeline, after any <c>UseExceptionHandler</c>.</param>
     public static IApplicationBuilder UseActorClusterErrors(this IApplicationBuilder app)
@@ -27,7 +26,7 @@ public static class ErrorMiddleware
         var foreign = app.ApplicationServices.GetService<IForeignFailures>();
         var log = app.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("ActorCluster.Requests");
         var declared = app.ApplicationServices.GetServices<DeclaredRefusal>();
-        var refusals = new Refusals { Declared = NewDefaults.Of(app.ApplicationServices).DeclaresRefusals ? [.. declared] : [] };
+        var refusals = new Refusals { Declared = [.. declared] };
         return app.Use(async (context, next) =>
         {
             try

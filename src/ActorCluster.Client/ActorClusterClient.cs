@@ -42,7 +42,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Locks = new LocksClient(calls);
         Elections = new ElectionsClient(keys, Locks);
         OwnTopics = new TopicsClient(calls);
-        Streams = new StreamsClient(calls, OwnTopics);
+        Streams = new StreamsClient(calls);
         Sagas = new SagasClient(calls);
         Schedules = new SchedulesClient(calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);

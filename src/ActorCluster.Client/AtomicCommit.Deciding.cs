@@ -28,8 +28,8 @@ public sealed partial class AtomicCommit
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
     /// <param name="decide">
-    /// Gets null for a stream without events. If it throws, so does this call, and no event is added. With the defaults of 0.11, nothing of
-    /// the commit is stored then, even if you catch the exception. <c>TryUpdateAsync</c> lets the commit go on after a refusal.
+    /// Gets null for a stream without events. If it throws, so does this call, and no event is added. Nothing of the commit is stored then,
+    /// even if you catch the exception. <c>TryUpdateAsync</c> lets the commit go on after a refusal.
     /// </param>
     /// <returns>The state with the new events. They are stored only when the commit is applied.</returns>
     /// <exception cref="InvalidOperationException">The commit was made with <c>new</c>, so nothing could decide again.</exception>

@@ -1,17 +1,10 @@
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
 /// <content>The forgetting of streams.</content>
 public sealed partial class AtomicCommit
 {
-    /// <summary>Only the client that sends the commit knows its defaults.</summary>
-    private Action<ClusterCalls>? _checksOfIds;
-
-    /// <summary>Whether the handler has erased the stream of its own event, which therefore cannot be acknowledged any more.</summary>
-    internal bool IsEventErased { get; set; }
-
     /// <summary>
     /// Forgets a stream, as <see cref="IStreamsClient.ForgetAsync"/> does. In a handler, that can be the stream of its own event. The
     /// commit cannot also append to the stream. A workflow's commit cannot forget: call <c>ForgetAsync</c> in an activity.
@@ -34,7 +27,7 @@ public sealed partial class AtomicCommit
         where T : class
     {
         var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
-        _checksOfIds += calls => AggregateGuard.CheckId<T>(calls, id);
+        AggregateGuard.CheckId<T>(id);
         return Forget(topic, id as string ?? StreamKey.Of(id), workflowIds);
     }
 }

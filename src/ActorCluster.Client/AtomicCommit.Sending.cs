@@ -22,16 +22,10 @@ public sealed partial class AtomicCommit
     internal AddedHeaders? CollectHeaders(ClusterCalls calls, IReadOnlyDictionary<string, string>? cause = null) =>
         HeadersOfParts is null && (_batches.Count > 0 || _startsWorkflows) ? EventHeaders.Of(calls).Collect(cause) : null;
 
-    /// <summary>
-    /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
-    /// </summary>
+    /// <summary>Throws if the commit relies on another space. Call it before sending.</summary>
     /// <returns>The calls to send it with, which need the incarnation of the space that its values were loaded from.</returns>
-    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation)
-    {
-        var bound = await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, headers, cancellation))).ConfigureAwait(false);
-        return bound;
-    }
+    internal Task<ClusterCalls> VerifyAsync(ClusterCalls calls, CancellationToken cancellation) =>
+        _origins.VerifyAsync(calls, cancellation);
 
     /// <summary>Makes the commit's append to a stream expect a version.</summary>
     internal void Expect(string topic, string key, long version)
@@ -45,16 +39,11 @@ public sealed partial class AtomicCommit
     /// <summary>Whether the application has left out the ID of this saga or workflow.</summary>
     internal bool IsRandomId(string id) => _randomIds.Contains(id);
 
-    /// <exception cref="InvalidOperationException">The client refuses unchecked appends, and the commit has one.</exception>
+    /// <exception cref="InvalidOperationException">The commit has an unchecked append.</exception>
     internal void RequireChecked(ClusterCalls calls)
     {
-        _declared?.ForEach(value => calls.State.Get<DeclaredTypes>().Check(value, calls.Values));
-        _checksOfIds?.Invoke(calls);
+        _declared?.ForEach(value => DeclaredTypes.Check(value, calls.Values));
         AppendGuard.Check(calls, _batches);
-        if (_loadedTwice is var (topic, key))
-        {
-            AppendGuard.Of(calls).RefuseSecondLoad(topic, key);
-        }
     }
 
     /// <exception cref="InvalidOperationException">The client sends this commit by itself, so it would be applied twice.</exception>

@@ -16,8 +16,8 @@ public sealed partial class AtomicCommit
         where T : class
     {
         AggregateGuard.CheckUse<T>(loads.Calls, topic);
-        AggregateGuard.CheckId<T>(loads.Calls, id);
-        var earlier = EventsOfStream(topic, key, headers: null);
+        AggregateGuard.CheckId<T>(id);
+        var earlier = EventsOfStream(topic, key);
         var isFirstDecision = decide is not null && earlier.Count == 0 && loads.Find<T>(topic, key) is null;
         if (isFirstDecision && loads.FindUnread<T>(topic, key) is { } cached)
         {
@@ -90,7 +90,7 @@ public sealed partial class AtomicCommit
         var topic = decided.Batch.Topic;
         AddBatch(decided.Batch);
         DecidedStreams.Add(new(loads.Calls.Space, topic, key));
-        UnreadStates.Of(loads.Calls).NoteDecided<T>(loads.Calls, topic, key, basis, isUnread);
+        UnreadStates.NoteDecided<T>(loads.Calls, topic, key, basis, isUnread);
         if (requestId is null)
         {
             UpdatedWithoutRequestId = typeof(T);

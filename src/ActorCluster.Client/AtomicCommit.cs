@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Publishing;
@@ -29,15 +28,10 @@ public sealed partial class AtomicCommit
 {
     private readonly List<Action<P.CommitRequest, ValueSerializer>> _items = [];
     private readonly List<EventBatch> _batches = [];
-    private readonly Dictionary<(string Topic, string Key, Type Aggregate), AppendCheck> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
     private readonly List<string> _randomIds = [];
-    private readonly Dictionary<(string Topic, string Key), object> _appendedLoads = [];
-    private (string Topic, string Key)? _loadedTwice;
     private bool _startsWorkflows;
     private volatile bool _isClosed;
-
-    private delegate Task AppendCheck(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation);
 
     /// <summary>How many conditions, loads, key writes, publishes and starts were added.</summary>
     public int Count => _items.Count;
@@ -85,11 +79,6 @@ public sealed partial class AtomicCommit
         _origins.Add(read.Origin, "key", read.Key);
         return If(read.Key, new() { ModRevision = read.ModRevision });
     }
-
-    /// <summary>Requires that a stream has no new events since it was loaded.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public AtomicCommit IfUnchanged<T>(LoadedStream<T> loaded)
-        where T : class? => Append(loaded);
 
     /// <summary>Requires that a lock is still held.</summary>
     public AtomicCommit IfHeld(IHeldLock held)
@@ -162,40 +151,6 @@ public sealed partial class AtomicCommit
         }
 
         return AddBatch(batch with { Events = events });
-    }
-
-    /// <summary>
-    /// Appends events to a key's stream. The version, from before the commit, is a condition of the whole commit, also without events.
-    /// </summary>
-    /// <inheritdoc cref="IStreamsClient.AppendAsync" path="/param"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public AtomicCommit Append(string topic, string key, long? expectedVersion, params object[] events) =>
-        AddAppend(topic, key, expectedVersion, events, isChecked: false);
-
-    /// <summary>
-    /// Appends events to a stream that must be unchanged since it was loaded. Committing first applies them to a new copy of the aggregate.
-    /// If an <c>Apply</c> throws, so does the commit, and nothing is stored.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public AtomicCommit Append<T>(LoadedStream<T> loaded, params object[] events)
-        where T : class?
-    {
-#pragma warning disable CS8634 // The state of an empty stream is null, but its class is the same.
-        ArgumentNullException.ThrowIfNull(loaded);
-        AggregateType<T>.Instance.RequireMethodsFor(events);
-        var (topic, key, version, _) = loaded;
-        if (events.Length > 0)
-        {
-            NoteAppendedLoad(topic, key, loaded);
-        }
-
-        AddAppend(topic, key, version, events, isChecked: true);
-        _origins.Add(loaded.Origin, "stream", key);
-        _origins.AddLog(loaded.Source.Value?.Stream.LogId ?? 0, key);
-        _appendChecks[(topic, key, typeof(T))] = (calls, headers, cancellation) => new AggregateLoader<T>(calls, topic, key)
-            .VerifyAsync(version, loaded.Source.Value, EventsOfStream(topic, key, headers), cancellation);
-#pragma warning restore CS8634
-        return this;
     }
 
     /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>
@@ -349,11 +304,8 @@ public sealed partial class AtomicCommit
     private static string ParentOf(ActivityContext trace) =>
         trace == default ? "" : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
 
-    private List<NewEvent> EventsOfStream(string topic, string key, AddedHeaders? headers) =>
-    [
-        .. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)
-            .Select(each => headers?.AddTo(each) ?? each),
-    ];
+    private List<NewEvent> EventsOfStream(string topic, string key) =>
+        [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
 
     private AtomicCommit AddBatch(EventBatch batch)
     {
@@ -376,28 +328,6 @@ public sealed partial class AtomicCommit
             Data = captured is null ? ByteString.Empty : JsonOf("data", captured.WriteWith(values.ForWorkflows)),
             IfRunning = ifRunning,
         }));
-    }
-
-    private AtomicCommit AddAppend(string topic, string key, long? expectedVersion, object[] events, bool isChecked)
-    {
-        var batch = StreamEvents.BatchOf(topic, key, expectedVersion, events);
-        if (events.Length > 0)
-        {
-            return Publish(batch with { IsChecked = isChecked });
-        }
-
-        return expectedVersion is not { } version ? this : Add((request, _) =>
-            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version }));
-    }
-
-    /// <summary>A load has none of the commit's events, so a decision on it has missed those that came from elsewhere.</summary>
-    private void NoteAppendedLoad(string topic, string key, object loaded)
-    {
-        var isOfOtherLoad = !_appendedLoads.TryAdd((topic, key), loaded) && !ReferenceEquals(_appendedLoads[(topic, key)], loaded);
-        if (isOfOtherLoad || DecidedStreams.Exists(stream => stream.Topic == topic && stream.Key == key))
-        {
-            _loadedTwice ??= (topic, key);
-        }
     }
 
     private string NewRandomId()

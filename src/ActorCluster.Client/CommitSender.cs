@@ -14,7 +14,7 @@ internal sealed class CommitSender(ClusterCalls calls)
         var request = commit.ToRequest(calls.Values, headers);
         HandlerLoads.In(calls.Space)?.RefuseOwnStream(request.Forget);
         HandlerLoads.In(calls.Space)?.Forget(commit.Batches);
-        var bound = await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
+        var bound = await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(bound, commit.Repetition) { Call = CommitCall.Route };
         var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
         return CommitResult.Of(request, response);

@@ -99,7 +99,7 @@ public static class ActorClusterTables
     /// columns have changed. Without it, each new build checks them. Raise it whenever the same events would give another row.
     /// </summary>
     /// <param name="table">The result of <c>AggregateTable</c>.</param>
-    /// <param name="version">With the defaults of 0.10, the highest running version keeps the table. It needs no migration.</param>
+    /// <param name="version">The highest running version keeps the table. It needs no migration.</param>
     /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
     public static EntityTypeBuilder<TAggregate> HasCodeVersion<TAggregate>(this EntityTypeBuilder<TAggregate> table, int version)
         where TAggregate : class

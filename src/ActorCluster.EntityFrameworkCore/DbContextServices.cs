@@ -89,8 +89,7 @@ public static class DbContextServices
         services.AddOnce(host =>
         {
             var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db =>
-                tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, NewDefaults.Of(host), LogOf(host))));
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, LogOf(host))));
             var calls = ClusterOf(host).Client?.Calls;
             foreach (var table in tables.All)
             {
@@ -259,7 +258,6 @@ public static class DbContextServices
             var database = DatabaseOf<TContext>(host);
             var set = new ProjectionSet([.. classes, .. tables], database, ClusterOf(host), TimeOf(host), LoggersOf(host))
             {
-                Defaults = NewDefaults.Of(host),
                 Instance = InstanceOf(host),
             };
             if (host.GetService<IMeterFactory>() is { } meters)
@@ -328,9 +326,8 @@ public static class DbContextServices
         }
 
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
-            new TransactionReaper(DatabaseOf<TContext>(host), InstanceOf(host)!, TimeOf(host), LoggersOf(host)));
-        services.AddWorkers(host =>
-            NewDefaults.Of(host).ExpiresSilence ? [host.GetRequiredKeyedService<TransactionReaper>(typeof(TContext))] : []);
+            new TransactionReaper(DatabaseOf<TContext>(host), InstanceOf(host), TimeOf(host), LoggersOf(host)));
+        services.AddWorkers(host => [host.GetRequiredKeyedService<TransactionReaper>(typeof(TContext))]);
     }
 
     private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)
@@ -363,8 +360,11 @@ public static class DbContextServices
     private static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>
         provider.GetRequiredKeyedService<RelayedDatabase>(typeof(TContext));
 
-    /// <summary>Null unless the host is a named service.</summary>
-    private static InstanceReporter? InstanceOf(IServiceProvider provider) => provider.GetService<InstanceReporter>();
+    private static InstanceReporter InstanceOf(IServiceProvider provider)
+    {
+        ServiceIdentity.Require(provider, "tables or projections");
+        return provider.GetRequiredService<InstanceReporter>();
+    }
 
     private static ILoggerFactory LoggersOf(IServiceProvider provider) =>
         provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;

@@ -104,7 +104,7 @@ public sealed class DbProjections<TContext>
             throw new ArgumentException($"'{name}' is no aggregate's table of topic '{written.Topic}'", nameof(written));
         }
 
-        var isKnown = written.Source.Value?.UpdatedAfter is { } since
+        var isKnown = written.Update.Value?.StartedAt is { } since
             && await table.Local.Rows.WaitAsync(written.Key, new(written.Version, since), cancellationToken).ConfigureAwait(false);
         if (!isKnown)
         {

@@ -8,8 +8,6 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
-using ActorCluster.Client.Values.Serialization;
-using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Instances;
 using ActorCluster.Workflows.Items;
@@ -31,7 +29,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows;
@@ -77,7 +74,7 @@ public static class WorkflowServices
         if (ShutdownSequence.TryAdd<OwnWorker>(services))
         {
             services.AddHealthChecks().AddCheck<OwnWorker>(HealthCheck, HealthStatus.Degraded);
-            services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.WrapByDefault);
+            services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.Wrap);
             CheckedPart.Add(services, host =>
             {
                 var check = new WorkflowCheck(services, host, worker.Name);
@@ -145,32 +142,6 @@ public static class WorkflowServices
     }
 
     /// <summary>
-    /// Makes a cancel fail activities, children and compensation scopes with a <see cref="TaskFailedException"/> of the error type
-    /// <c>Canceled</c>, as on a worker of the plain SDK. Choose this for code that cleans up in <c>catch (TaskFailedException)</c>. Timers,
-    /// events and entities still throw <see cref="WorkflowCanceledException"/>.
-    /// </summary>
-    /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
-    public static IDurableTaskWorkerBuilder UseTaskFailedOnCancel(this IDurableTaskWorkerBuilder worker)
-    {
-        ArgumentNullException.ThrowIfNull(worker);
-        worker.Services.Configure<CancelExceptions>(worker.Name, options => options.FailsTasks = true);
-        return worker;
-    }
-
-    /// <summary>
-    /// Makes the worker throw a <see cref="System.Text.Json.JsonException"/> at a stored input, result or event whose class seems to have a
-    /// renamed member, as a reader of a topic does. Without this, that member gets its default. A service with the defaults of 0.10 has
-    /// this check for the workflows that begin with them; this call extends it to earlier ones.
-    /// </summary>
-    /// <param name="worker">The result of <see cref="AddWorkflows"/>, in a host without its own <see cref="DataConverter"/>.</param>
-    public static IDurableTaskWorkerBuilder UseRenameCheck(this IDurableTaskWorkerBuilder worker)
-    {
-        ArgumentNullException.ThrowIfNull(worker);
-        worker.Services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<ILoggerFactory>(RenameGuard.Wrap);
-        return worker;
-    }
-
-    /// <summary>
     /// Declares that an exception is an expected result of a workflow or an activity, such as a declined card. It is not logged, and an
     /// instance that fails with it needs no operator. Retry policies and compensations treat it as any other exception. It also counts as a
     /// refusal, if <c>AddRefusal</c> would take its class.
@@ -196,11 +167,6 @@ public static class WorkflowServices
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
         services.TryAddSingleton<ClusterChannel>();
-        services.TryAddSingleton(host => new DeclaredTypes
-        {
-            Refuses = NewDefaults.Of(host).RefusesLossyTypedValues,
-            Log = host.GetService<ILoggerFactory>()?.CreateLogger(FailureLog.Category),
-        });
         services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();
         client.BuildTarget = typeof(ScopedTaskClient);
@@ -235,10 +201,7 @@ public static class WorkflowServices
         }
 
         var headers = services.GetRequiredService<ClusterChannel>().Calls is { } calls ? EventHeaders.Of(calls) : null;
-        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>())
-        {
-            IssuesTickets = services.GetRequiredService<WorkerTasks>().AreWrapped,
-        });
+        options.Interceptors.Insert(0, new TicketInterceptor(work, headers, services.GetRequiredService<FailureLog>()));
         return true;
     }
 

@@ -104,6 +104,7 @@ internal static class WorkflowsCommand
     private static async Task<IHost> StartWorkerAsync(LocalCluster cluster, Action<DurableTaskRegistry> tasks)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("bench");
         builder.Services.AddActorClusterClient(string.Join(',', cluster.Nodes.Select(node => node.Client))).AddWorkflows(tasks);
         var host = builder.Build();
         await host.StartAsync();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -211,6 +212,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         where TContext : DbContext
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddSingleton(Cluster).AddDbContext<TContext>(options => options.UseSqlite()).AddAggregateTables<TContext>(spaces);
         using var host = builder.Build();
         return (await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync())).Message;
@@ -229,7 +231,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         return await StartAsync<TripDb>(services => services.AddAggregateTables<TripDb>($"{Space}*"));
     }
 
-    private Task AppendAsync(string key, params object[] events) => Cluster.Streams.AppendAsync("trips", key, null, events);
+    private Task AppendAsync(string key, params object[] events) => Cluster.AppendUncheckedAsync("trips", key, null, events);
 
     internal sealed record Planned(string Guest, DateTimeOffset Start) : ITripEvent;
 

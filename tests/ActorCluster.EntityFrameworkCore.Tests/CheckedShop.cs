@@ -161,7 +161,7 @@ public sealed class CheckedShop : IAsyncLifetime
         public IHost Create(string database, Action<ActorClusterOptions> node)
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);
-            var services = builder.Services.AddActorCluster(node).AddActorClusterService("shop", ReleaseDefaults.V0_10)
+            var services = builder.Services.AddActorCluster(node).AddActorClusterService("shop")
                 .AddDbContextFactory<ModelDb>(db => ModelDb.Use(db.UseSqlite(database), Model)).AddAggregateTables<ModelDb>();
             Aggregate(services);
             Handler(services);

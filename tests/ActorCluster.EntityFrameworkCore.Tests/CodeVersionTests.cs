@@ -40,13 +40,13 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
     public async Task A_higher_version_that_fails_yields_and_its_strict_wait_throws()
     {
         var lower = await StartAsync<Old>(version: 1);
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
         await BalanceAsync<Old>(lower);
 
         var full = new FullDisk();
         var higher = await StartAsync<New>(version: 2, services => services.ConfigureDbContext<ModelDb>(db => db.AddInterceptors(full)));
         await Eventually.HoldsAsync("the higher version has tried", () => full.Failures > 0);
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Paid(1)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Paid(1)]);
         await Eventually.HoldsAsync("the lower version has the table", async () => await ReadAsync<Old>(lower) == 6);
 
         Assert.Equal(6, await BalanceAsync<Old>(lower));
@@ -59,12 +59,12 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
     public async Task A_higher_version_takes_over_only_after_its_migration()
     {
         var lower = await StartAsync<Old>(version: 1);
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
         await BalanceAsync<Old>(lower);
 
         var higher = await StartAsync<Wider>(version: 2);
         await Log.WaitForAsync("Payments");
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Paid(1)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Paid(1)]);
         Assert.Equal(6, await BalanceAsync<Old>(lower));
 
         await using var db = higher.NewContext<ModelDb>();
@@ -76,13 +76,13 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
     public async Task A_lower_version_with_a_database_of_its_own_keeps_its_table()
     {
         var higher = await StartAsync<New>(version: 2);
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
         Assert.Equal(10, await BalanceAsync<New>(higher));
 
         Connection = OtherDatabase();
         var lower = await StartAsync<Old>(version: 1);
         await Eventually.HoldsAsync("both have reported", async () => (await ServiceAsync()).Instances.Count == 2);
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Paid(1)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Paid(1)]);
         Assert.Equal(6, await BalanceAsync<Old>(lower));
     }
 
@@ -141,7 +141,7 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
         Action<ModelBuilder> model = builder => builder.AggregateTable<T>(Topic).ToTable("Members").HasCodeVersion(version);
         return StartAsync<ModelDb>(services =>
         {
-            services.AddActorClusterService(Topic, ReleaseDefaults.V0_10).AddAggregateTables<ModelDb>()
+            services.AddActorClusterService(Topic).AddAggregateTables<ModelDb>()
                 .ConfigureDbContext<ModelDb>(options => ModelDb.Use(options, model), ServiceLifetime.Singleton);
             configure?.Invoke(services);
         });

@@ -1,5 +1,6 @@
 using System.Reflection;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.Sagas;
@@ -129,6 +130,11 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(Log);
         configure(builder.Services);
+        if (!builder.Services.Any(each => each.ServiceType == typeof(ServiceIdentity)))
+        {
+            builder.Services.AddActorClusterService(Topic);
+        }
+
         var instance = new Instance(builder.Build());
         _hosts.Add(instance.Host);
         return instance;

@@ -27,7 +27,7 @@ public sealed class DecoratedClusterTests : IDisposable
     public async Task The_service_is_refused_another_service_s_group()
     {
         await using var owner = await ActorClusterTestHost.StartAsync(
-            services => services.AddActorClusterService("owner", ReleaseDefaults.V0_10).AddConsumer<Reader>("shared"));
+            services => services.AddActorClusterService("owner").AddConsumer<Reader>("shared"));
         using var other = Build(owner, services => services.AddConsumer<Reader>("shared"));
 
         Assert.Contains("'owner'", (await Assert.ThrowsAsync<InvalidOperationException>(() => other.StartAsync())).Message);
@@ -77,7 +77,7 @@ public sealed class DecoratedClusterTests : IDisposable
         builder.Services.AddClusterApi(_ => node.Services.GetRequiredService<ClusterNode>().CreateClient());
         var plain = builder.Services.Last(each => each.ServiceType == typeof(IActorCluster)).ImplementationFactory!;
         builder.Services.AddSingleton(host => Decorator.Around((IActorCluster)plain(host), _calls));
-        configure(builder.Services.AddActorClusterService("meters", ReleaseDefaults.V0_11).AddSingleton<ILoggerProvider>(_log));
+        configure(builder.Services.AddActorClusterService("meters").AddSingleton<ILoggerProvider>(_log));
         return builder.Build();
     }
 

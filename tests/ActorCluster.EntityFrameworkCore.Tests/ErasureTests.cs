@@ -138,7 +138,7 @@ public sealed class ErasureTests(SharedNode node) : DatabaseTest(node)
     private static Task<List<long>> TotalsAsync(Instance app) =>
         app.UseAsync(db => db.Sales.Select(each => each.Total).OrderBy(total => total).ToListAsync());
 
-    private Task AppendAsync(int total, string customer) => Cluster.Streams.AppendAsync(Topic, customer, null, [Placed(total, customer)]);
+    private Task AppendAsync(int total, string customer) => Cluster.AppendUncheckedAsync(Topic, customer, null, [Placed(total, customer)]);
 
     private Task<Instance> StartAsync() =>
         StartAsync(services => services.AddSingleton(_calls).AddDbProjection<ShopDb, Forgetful>("sales", Topic));

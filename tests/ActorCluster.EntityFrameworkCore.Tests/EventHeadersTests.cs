@@ -29,8 +29,8 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
         s_page.Value = "cart";
         var notes = Cluster.Streams.Of<Notes>();
         await notes.UpdateAsync(_key, "request", _ => [new Noted("command")]);
-        await Cluster.CommitAsync(new AtomicCommit().Append(await notes.LoadAsync(_key), new Noted("loaded")));
-        await Cluster.Streams.AppendAsync("notes", _key, null, [new Noted("append")]);
+        await Cluster.CommitAsync(commit => commit.UpdateAsync<Notes>(_key, _ => [new Noted("loaded")]));
+        await Cluster.AppendUncheckedAsync("notes", _key, null, [new Noted("append")]);
         await Cluster.Topics.PublishAsync(_key, new Noted("publish"));
         await Cluster.InSpace("default").Topics.PublishAsync(_key, new Noted("space"));
         await Cluster.Topics.PublishLaterAsync(_key, new Noted("later"), TimeSpan.FromSeconds(1));
@@ -256,7 +256,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
         };
 
         private void Register(DurableTaskRegistry tasks) => tasks
-            .AddOrchestratorFunc<string>("note", (context, key) => context.CommitLastAsync(Note(key, "workflow")))
+            .AddOrchestratorFunc<string>("note", (context, key) => context.CommitAsync(Note(key, "workflow")))
             .AddOrchestratorFunc<string?>("serve", ServeAsync)
             .AddOrchestratorFunc<string>("long", async (context, key) =>
             {
@@ -275,8 +275,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
             if (stage is not null)
             {
                 // The aggregate's trial needs the header too.
-                var empty = new LoadedStream<Notes>("notes", $"{key}-new", 0, new());
-                await context.CommitAsync(new AtomicCommit().Append(empty, new Noted("")));
+                await context.UpdateAsync<Notes>($"{key}-new", _ => [new Noted("")]);
                 await context.CommitAsync("named", Note(key, stage));
                 return;
             }

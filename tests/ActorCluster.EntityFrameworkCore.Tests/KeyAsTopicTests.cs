@@ -42,7 +42,7 @@ public sealed class KeyAsTopicTests(SharedNode node) : DatabaseTest(node)
             .Publish(Topic, NewEvent.Of("Paid", Topic, new Paid(7)) with { Headers = s_user })
             .Publish(Topic, NewEvent.For(Topic, new Order("1", "ann", 7)) with { Headers = s_user })
             .Publish(new EventBatch(Topic, [paid]))
-            .Append(Topic, Topic, expectedVersion: null, paid)
+            .AppendUnchecked(Topic, Topic, expectedVersion: null, paid)
             .Publish("payments", paid with { Key = "payments" }));
 
         Assert.Equal(7, (await Cluster.Topics.GetAsync(Topic))?.LastOffset);

@@ -36,7 +36,7 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
 
     public IDisposable Enter() => SpaceScope.Enter(space);
 
-    public Task AppendAsync(string key, params object[] events) => cluster.Streams.AppendAsync(Topic, key, null, events);
+    public Task AppendAsync(string key, params object[] events) => cluster.AppendUncheckedAsync(Topic, key, null, events);
 
     public Task EraseAsync(string key) => cluster.Streams.EraseAsync(Topic, key);
 

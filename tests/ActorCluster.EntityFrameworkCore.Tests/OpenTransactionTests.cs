@@ -77,7 +77,7 @@ public sealed class OpenTransactionTests(SharedNode node, PostgresServer server)
     }
 
     private IServiceCollection AddShop(IServiceCollection services) =>
-        services.AddActorClusterService(Topic, ReleaseDefaults.V0_10).AddDbProjection<ShopDb, SalesProjection>("sales", Topic);
+        services.AddActorClusterService(Topic).AddDbProjection<ShopDb, SalesProjection>("sales", Topic);
 
     private sealed class Freeze : DbTransactionInterceptor
     {

@@ -18,7 +18,7 @@ public sealed class OutboxToAggregateTests : IDisposable
     public async Task The_outbox_reaches_an_aggregate_with_the_new_defaults()
     {
         await using var host = await ActorClusterTestHost.StartAsync(services => services
-            .AddActorClusterService("meters", ReleaseDefaults.V0_10)
+            .AddActorClusterService("meters")
             .AddAggregate<Meter>()
             .AddDbContext<MeterDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "meters.db")};Pooling=false"))
             .AddOutbox<MeterDb>());

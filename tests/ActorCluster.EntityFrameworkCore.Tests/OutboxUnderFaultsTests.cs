@@ -31,7 +31,7 @@ public sealed class OutboxUnderFaultsTests : IDisposable
     {
         var file = Path.Combine(_folder.FullName, $"{faults.Seed}.db");
         await using var host = await ActorClusterTestHost.StartAsync(services => services
-            .AddActorClusterService("wallets", ReleaseDefaults.V0_11)
+            .AddActorClusterService("wallets")
             .AddAggregate<Wallet>()
             .AddSingleton(requestIdOf)
             .AddConsumer<Cashier>("books")

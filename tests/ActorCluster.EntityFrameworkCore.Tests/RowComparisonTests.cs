@@ -22,7 +22,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     {
         Action<ModelBuilder> model = builder => Map(builder, mapping);
         var app = await StartAsync<ModelDb>(services => Add(services, model));
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Account>();
         Assert.Contains("1 rows stay as they are", await CheckAsync(app));
 
@@ -36,7 +36,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     {
         Action<ModelBuilder> model = builder => Map(builder, "owned table");
         var app = await StartAsync<ModelDb>(services => Add(services, model));
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Account>();
         Assert.Contains("1 rows stay as they are", await CheckAsync(app));
 
@@ -57,7 +57,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
                 lines.Property(line => line.Share).HasPrecision(10, 2);
             });
         var app = await StartAsync<ModelDb>(services => Add(services, model));
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Cart>();
         Assert.Contains("1 rows stay as they are", await CheckAsync(app));
 
@@ -72,7 +72,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     {
         Action<ModelBuilder> model = builder => builder.AggregateTable<Article>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1);
         var app = await StartAsync<ModelDb>(services => Add(services, model));
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Article>();
 
         await ReplaceTagsAsync("'ann', '*'", "'bob', 'ann'", "'*', 'bob'");
@@ -94,7 +94,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     {
         Action<ModelBuilder> model = builder => Map(builder, "complex");
         var app = await StartAsync<ModelDb>(services => Add(services, model));
-        await Cluster.Streams.AppendAsync(Topic, "a", null, [new Opened("ann")]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Account>();
         await app.Host.StopAsync();
 

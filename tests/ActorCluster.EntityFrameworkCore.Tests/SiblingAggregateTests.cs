@@ -14,7 +14,7 @@ public sealed class SiblingAggregateTests
     public async Task A_table_that_would_take_the_streams_of_another_aggregate_fails_the_start()
     {
         var mistake = await Assert.ThrowsAsync<InvalidOperationException>(() => ActorClusterTestHost.StartAsync(services => services
-            .AddActorClusterService("fleet", ReleaseDefaults.V0_10)
+            .AddActorClusterService("fleet")
             .AddDbContext<FleetDb>(db => db.UseSqlite("Data Source=:memory:"))
             .AddAggregateTables<FleetDb>()));
 

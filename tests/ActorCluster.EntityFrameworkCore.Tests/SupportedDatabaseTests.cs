@@ -26,21 +26,19 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
         Assert.Single(Log.Lines, line => line.Contains("ShopDb uses Other, which ActorCluster does not support"));
     }
 
-    [Theory]
-    [InlineData(ReleaseDefaults.V0_9, 1)]
-    [InlineData(ReleaseDefaults.V0_10, 0)]
-    public async Task An_error_without_a_code_parks_a_stream_only_with_the_earlier_defaults(ReleaseDefaults defaults, int parked)
+    [Fact]
+    public async Task An_error_without_a_code_parks_no_stream()
     {
-        var app = await StartAsync(model => model.AggregateTable<Stay>(AggregateMapping.ComplexTypes, Topic), defaults, new NoRoom());
+        var app = await StartAsync(model => model.AggregateTable<Stay>(AggregateMapping.ComplexTypes, Topic), new NoRoom());
         await BookAsync("a", "ann");
         await Log.WaitForAsync("no room");
-        Assert.Equal(parked, Log.Lines.Count(line => line.Contains("has parked a stream")));
+        Assert.DoesNotContain(Log.Lines, line => line.Contains("has parked a stream"));
         await using var db = app.NewContext<ModelDb>();
         Assert.Empty(db.Set<Stay>());
     }
 
     [Fact]
-    public async Task A_converters_error_parks_one_stream_with_the_new_defaults_too()
+    public async Task A_converters_error_parks_one_stream()
     {
         var app = await StartAsync(model => model.AggregateTable<Stay>(AggregateMapping.ComplexTypes, Topic)
             .Property(stay => stay.Guest).HasConversion(guest => guest.Substring(2), text => text));
@@ -95,11 +93,10 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(1, db.Set<Room>().Count(row => row.Number == room));
     }
 
-    private Task BookAsync(string key, string guest) => Cluster.Streams.AppendAsync(Topic, key, null, [new Booked(guest)]);
+    private Task BookAsync(string key, string guest) => Cluster.AppendUncheckedAsync(Topic, key, null, [new Booked(guest)]);
 
-    private Task<Instance> StartAsync(
-        Action<ModelBuilder> model, ReleaseDefaults defaults = ReleaseDefaults.V0_10, params IInterceptor[] interceptors) =>
-        StartAsync<ModelDb>(services => services.AddActorClusterService(Topic, defaults).AddAggregateTables<ModelDb>()
+    private Task<Instance> StartAsync(Action<ModelBuilder> model, params IInterceptor[] interceptors) =>
+        StartAsync<ModelDb>(services => services.AddActorClusterService(Topic).AddAggregateTables<ModelDb>()
             .ConfigureDbContext<ModelDb>(db => ModelDb.Use(db, model).AddInterceptors(interceptors), ServiceLifetime.Singleton));
 
     /// <summary>Has the members of an ID that Vogen generates.</summary>

@@ -194,7 +194,7 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         using var scope = SpaceScope.Enter(Space);
         foreach (var total in new[] { 9m, 20.00m, 100m })
         {
-            await Cluster.Streams.AppendAsync("bills", $"{total:0}", null, [new Billed(total, total > 10 ? "ann" : "bob")]);
+            await Cluster.AppendUncheckedAsync("bills", $"{total:0}", null, [new Billed(total, total > 10 ? "ann" : "bob")]);
         }
 
         await _app.Get<DbProjections<TContext>>().WaitAsync<TAggregate>().WaitAsync(LocalCluster.Patience);

@@ -69,7 +69,7 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
         await Eventually.HoldsAsync("the warning has ended", () => !WarningsOf(service).Any());
 
         void Add(IServiceCollection services) =>
-            AddSales(isNamed ? services.AddActorClusterService(service, ReleaseDefaults.V0_10) : services);
+            AddSales(isNamed ? services.AddActorClusterService(service) : services);
 
         KnownTable? Known() => _node.Replica.KnownTables.SingleOrDefault(table => table.Topic == Topic);
     }

@@ -25,7 +25,7 @@ public sealed class CachedStepTests : IAsyncLifetime
     private DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
 
     public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services =>
-        services.AddActorClusterService("front", ReleaseDefaults.V0_11).AddWorkflowClient());
+        services.AddActorClusterService("front").AddWorkflowClient());
 
     public async Task DisposeAsync()
     {
@@ -41,12 +41,12 @@ public sealed class CachedStepTests : IAsyncLifetime
     {
         using var backup = new MemoryStream();
         await _node.Cluster.Backups.SaveAsync(backup);
-        var worker = await DeployAsync(ReleaseDefaults.V0_11);
+        var worker = await DeployAsync(BeginsWith.Today);
         await FillAsync(Own, 100);
         await worker.StopAsync();
         await (fate == "restored" ? _node.RestoreAsync(backup.ToArray()) : _node.Cluster.Topics.DeleteAsync("shelves"));
         await FillAsync(_node.Cluster, 10);
-        await DeployAsync(ReleaseDefaults.V0_11);
+        await DeployAsync(BeginsWith.Today);
 
         Assert.Equal("11", await EndAsync(await StartAsync()));
         Assert.Equal([100, 10], _seen.Distinct());
@@ -55,7 +55,7 @@ public sealed class CachedStepTests : IAsyncLifetime
     [Fact]
     public async Task A_result_that_cannot_be_recorded_fails_the_step_only_if_it_comes_from_the_current_state()
     {
-        await DeployAsync(ReleaseDefaults.V0_11);
+        await DeployAsync(BeginsWith.Today);
         await FillAsync(Own, 100);
         await FillAsync(_node.Cluster, -90);
         _select = left => left > 100 ? new('x', 1 << 17) : $"{left}";
@@ -66,11 +66,11 @@ public sealed class CachedStepTests : IAsyncLifetime
     [Fact]
     public async Task An_instance_that_began_with_earlier_defaults_reads_first()
     {
-        var earlier = await DeployAsync(ReleaseDefaults.V0_10);
+        var earlier = await DeployAsync(BeginsWith.Defaults10);
         var id = await StartAsync();
         await Client.WaitForInstanceStartAsync(id);
         await earlier.StopAsync();
-        await DeployAsync(ReleaseDefaults.V0_11);
+        await DeployAsync(BeginsWith.Today);
         await FillAsync(Own, 100);
         await FillAsync(_node.Cluster, -90);
 
@@ -81,11 +81,11 @@ public sealed class CachedStepTests : IAsyncLifetime
     private static Task FillAsync(IActorCluster cluster, int units) =>
         cluster.Streams.Of<Shelf>().UpdateAsync("cups", _ => [new Filled(units)]);
 
-    private async Task<IHost> DeployAsync(ReleaseDefaults defaults)
+    private async Task<IHost> DeployAsync(BeginsWith defaults)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => Own);
-        builder.Services.AddActorClusterService("shop", defaults).AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", RunAsync));
+        builder.Services.AddService("shop", defaults).AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", RunAsync));
         var worker = builder.Build();
         _workers.Add(worker);
         await Task.Run(() => worker.StartAsync());

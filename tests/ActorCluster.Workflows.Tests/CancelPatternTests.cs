@@ -34,9 +34,9 @@ public sealed class CancelPatternTests : ServiceDeployments
         new("no cleanup", All(Hang, Step("ship")), "terminated"),
         new("catch and return", Catch<Exception>(Hang, Refund), "refund, completed"),
         new("catch and return in a retry's pause", Catch<Exception>(Pause, Refund), "refund, completed"),
-        new("catch a failed task", Catch<TaskFailedException>(Hang, Refund), "terminated", "refund, completed"),
+        new("catch a failed task", Catch<TaskFailedException>(Hang, Refund), "terminated"),
         new("catch a failed task at a timer", Catch<TaskFailedException>(Timer, Refund), "terminated"),
-        new("catch the cancel", Catch<WorkflowCanceledException>(Hang, Refund), "refund, completed", "terminated"),
+        new("catch the cancel", Catch<WorkflowCanceledException>(Hang, Refund), "refund, completed"),
         new("catch the cancel at an event", Catch<WorkflowCanceledException>(Event, Refund), "refund, completed"),
         new("swallow", All(Catch<Exception>(Hang, All()), Step("charge")), "charge, completed"),
         new("rethrow", Rethrow(Hang, Refund, wraps: false), "refund, terminated"),
@@ -48,15 +48,11 @@ public sealed class CancelPatternTests : ServiceDeployments
         new("all", Finally(Both(Hang, Timer), Refund), "refund, terminated"),
         new("stack", StackAsync, "flight, hotel, undo hotel, undo flight, terminated"),
         new("child", Finally(Child, Refund), "child 5 of flow, refund, terminated"),
-        new(
-            "failed child",
-            Catch<TaskFailedException>(Child, Refund),
-            "child 5 of flow, terminated",
-            "child 5 of flow, refund, completed"),
+        new("failed child", Catch<TaskFailedException>(Child, Refund), "child 5 of flow, terminated"),
         new("swallow in a scope", Scope(All(Catch<Exception>(Hang, All()), Step("charge"))), "undo, terminated"),
         new("any in a scope", Scope(Race(Event, readsWinner: false)), "undo, terminated"),
         new("finally in a scope", Scope(Finally(Hang, Refund)), "undo, terminated"),
-        new("catch around a scope", Catch<TaskFailedException>(Scope(Timer), Step("mail")), "undo, terminated", "undo, mail, completed"),
+        new("catch around a scope", Catch<TaskFailedException>(Scope(Timer), Step("mail")), "undo, terminated"),
         new("scope as cleanup", Finally(Hang, Scope(Refund)), "refund, terminated"),
         new("signal as cleanup", Finally(Hang, Signal), "terminated"),
         new("wait that nothing ends", Both(Event, _ => new TaskCompletionSource().Task), "terminated"),
@@ -67,32 +63,27 @@ public sealed class CancelPatternTests : ServiceDeployments
         new("bug in the cleanup after a retry's pause", Finally(Pause, Bug), "terminated, a bug"),
     ];
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Each_open_wait_fails_once_and_the_code_runs_as_written(bool failsTasks)
+    [Fact]
+    public async Task The_code_of_an_instance_that_began_with_the_earliest_defaults_runs_as_written()
     {
-        await DeployAsync(Register, Configure);
+        await DeployServiceAsync(Register, BeginsWith.Defaults0);
         await Task.WhenAll(Patterns.Select(each => StartAsync(each.Id)));
         await Clock.SettleAsync();
 
         await Task.WhenAll(Patterns.Select(each => CancelAsync(each.Id)));
         await Clock.SettleAsync();
 
-        await Assert.AllAsync(Patterns, async each =>
-            Assert.Equal((failsTasks ? each.WithFailedTasks : null) ?? each.Outcome, await OutcomeOfAsync(each.Id)));
+        await Assert.AllAsync(Patterns, async each => Assert.Equal(each.Outcome, await OutcomeOfAsync(each.Id)));
         Assert.Equal(["r7"], _seenReceipts.Keys);
         var histories = Cluster.ExportWorkflowHistoriesAsync("flow");
-        Assert.Equal(Patterns.Length, await WorkflowReplay.VerifyAsync(histories, Register, new() { ConfigureWorker = Configure }));
-
-        void Configure(IDurableTaskWorkerBuilder worker) => _ = failsTasks ? worker.UseTaskFailedOnCancel() : worker;
+        Assert.Equal(Patterns.Length, await WorkflowReplay.VerifyAsync(histories, Register));
     }
 
     /// <summary>An operator skips each parked step.</summary>
     [Theory]
     [InlineData("")]
     [InlineData(Marked)]
-    public async Task With_the_new_defaults_only_marked_cleanup_runs_and_each_other_step_is_shown(string mark)
+    public async Task Only_marked_cleanup_runs_and_each_other_step_is_shown(string mark)
     {
         Dictionary<string, (string Unmarked, string WithMarks)> outcomes = new()
         {
@@ -312,6 +303,5 @@ public sealed class CancelPatternTests : ServiceDeployments
         }
     }
 
-    /// <summary><c>WithFailedTasks</c> is the outcome under <see cref="WorkflowServices.UseTaskFailedOnCancel"/>, if it differs.</summary>
-    private sealed record Pattern(string Id, Code Code, string Outcome, string? WithFailedTasks = null);
+    private sealed record Pattern(string Id, Code Code, string Outcome);
 }

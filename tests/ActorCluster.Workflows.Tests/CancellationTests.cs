@@ -55,7 +55,7 @@ public sealed class CancellationTests : Deployments
     }
 
     [Fact]
-    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step()
+    public async Task With_the_earliest_defaults_every_kind_of_wait_runs_its_cleanup_and_no_further_step()
     {
         var day = TimeSpan.FromDays(1);
         var retry = TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromHours(1)));
@@ -81,7 +81,8 @@ public sealed class CancellationTests : Deployments
             .AddActivityFunc("broken", bool (_) => throw new IOException($"attempt {Interlocked.Increment(ref attempts)}"))
             .AddOrchestratorFunc("waiting", context => context.WaitForExternalEvent<bool>("never"))
             .AddOrchestratorFunc("failing", context => context.CallActivityAsync("broken"))
-            .AddOrchestratorFunc("flow", FlowAsync));
+            .AddOrchestratorFunc("flow", FlowAsync),
+            worker => worker.Services.AddService("shop", BeginsWith.Defaults0));
         await Client.Entities.SignalEntityAsync(locked, "unserved");
         string[] ids = [.. waits.Keys, .. waits.Keys.Select(kind => $"{kind}/scoped")];
         await Task.WhenAll(ids.Select(id => StartAsync(id)));
@@ -168,23 +169,25 @@ public sealed class CancellationTests : Deployments
     }
 
     [Fact]
-    public async Task Code_that_awaits_the_cancellation_cleans_up_in_its_own_version_and_returns_its_result()
+    public async Task Code_that_awaits_the_cancellation_cleans_up_in_its_own_version()
     {
         string[] versions = ["2", "3", "1"];
         await DeployAsync(tasks => Array.ForEach(versions, version =>
             tasks.AddOrchestratorFunc<string?, string>("flow", new TaskVersion(version), async (context, _) =>
             {
                 await Task.WhenAny(context.CreateTimer(TimeSpan.FromDays(1), default), context.WaitForCancelAsync());
-                await context.CallActivityAsync("step", "release");
-                return $"{context.Name} {version}";
+                await context.CleanUpAsync(() => context.CallActivityAsync("step", $"{context.Name} {version}"));
+                return "released";
             })));
 
         foreach (var version in versions)
         {
             await Client.WaitForInstanceStartAsync(await StartAsync(version, version));
             await CancelAsync(version);
-            Assert.Equal($"flow {version}", (await EndAsync(version)).ReadOutputAs<string>());
+            Assert.Equal(OrchestrationRuntimeStatus.Terminated, (await EndAsync(version)).RuntimeStatus);
         }
+
+        Assert.Equal("flow 2, flow 3, flow 1", Steps);
     }
 
     [Fact]
@@ -210,7 +213,7 @@ public sealed class CancellationTests : Deployments
     }
 
     [Fact]
-    public async Task Outside_a_scope_the_wait_after_a_locked_operation_fails()
+    public async Task With_the_earliest_defaults_the_wait_after_a_locked_operation_fails()
     {
         var account = new EntityInstanceId(nameof(Account), "1");
         await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
@@ -226,7 +229,8 @@ public sealed class CancellationTests : Deployments
                 await context.Entities.CallEntityAsync(account, nameof(Account.Add), 11);
                 throw;
             }
-        }));
+        }),
+        worker => worker.Services.AddService("shop", BeginsWith.Defaults0));
         await StartAsync();
         await Clock.SettleAsync();
 
@@ -252,7 +256,7 @@ public sealed class CancellationTests : Deployments
             .AddOrchestratorFunc("flow", async context =>
             {
                 await Task.WhenAny(context.CallActivityAsync("debit"));
-                await context.CallActivityAsync("step", "refund");
+                await context.CleanUpAsync(() => context.CallActivityAsync("step", "refund"));
             }));
         await StartAsync();
         await began.Task;
@@ -272,8 +276,11 @@ public sealed class CancellationTests : Deployments
         await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
         {
             await Task.WhenAny(context.WaitForExternalEvent<string>("parcel"));
-            await context.CreateTimer(TimeSpan.FromHours(1), default);
-            await context.CallActivityAsync("step", await context.WaitForExternalEvent<string>("parcel"));
+            await context.CleanUpAsync(async () =>
+            {
+                await context.CreateTimer(TimeSpan.FromHours(1), default);
+                await context.CallActivityAsync("step", await context.WaitForExternalEvent<string>("parcel"));
+            });
         }));
         await Client.WaitForInstanceStartAsync(await StartAsync());
         await CancelAsync();
@@ -282,7 +289,7 @@ public sealed class CancellationTests : Deployments
         await Client.RaiseEventAsync("a", "parcel", "returned");
         await Clock.AdvanceAsync(TimeSpan.FromHours(2));
 
-        Assert.Equal((OrchestrationRuntimeStatus.Completed, "returned"), ((await EndAsync()).RuntimeStatus, Steps));
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "returned"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
     [Theory]
@@ -327,7 +334,7 @@ public sealed class CancellationTests : Deployments
             }
             catch (WorkflowCanceledException)
             {
-                await context.Entities.CallEntityAsync(account, nameof(Account.Add), 5);
+                await context.CleanUpAsync(() => context.Entities.CallEntityAsync(account, nameof(Account.Add), 5));
             }
         }));
         await Client.WaitForInstanceStartAsync(await StartAsync("holder"));
@@ -336,7 +343,7 @@ public sealed class CancellationTests : Deployments
         await CancelAsync();
         await Clock.AdvanceAsync(TimeSpan.FromHours(2));
 
-        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+        Assert.Equal(OrchestrationRuntimeStatus.Terminated, (await EndAsync()).RuntimeStatus);
         Assert.Equal(5, (await Client.Entities.GetEntityAsync<int>(account))!.State);
     }
 

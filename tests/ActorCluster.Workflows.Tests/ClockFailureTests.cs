@@ -19,7 +19,7 @@ public sealed class ClockFailureTests
     [InlineData("unprocessable", 86_400, null)]
     public async Task The_clock_throws_only_for_undeclared_and_lasting_failures(string failure, int seconds, string? message)
     {
-        await using var host = await FailAsync(ReleaseDefaults.V0_11, failure);
+        await using var host = await FailAsync(failure);
 
         var thrown = await Record.ExceptionAsync(() => host.Clock.AdvanceAsync(TimeSpan.FromSeconds(seconds)));
 
@@ -30,22 +30,9 @@ public sealed class ClockFailureTests
         await host.Clock.SettleAsync();
     }
 
-    [Theory]
-    [InlineData("bug")]
-    [InlineData("always")]
-    public async Task With_earlier_defaults_the_test_goes_on(string failure)
+    private static async Task<ActorClusterTestHost> FailAsync(string failure)
     {
-        await using var host = await FailAsync(ReleaseDefaults.V0_10, failure);
-
-        await host.Clock.AdvanceAsync(TimeSpan.FromDays(1));
-
-        host.Clock.AllowsFailures = false;
-        await Assert.ThrowsAsync<UnexpectedFailureException>(() => host.Clock.SettleAsync());
-    }
-
-    private static async Task<ActorClusterTestHost> FailAsync(ReleaseDefaults defaults, string failure)
-    {
-        var host = await ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("shop", defaults)
+        var host = await ActorClusterTestHost.StartAsync(services => services
             .AddConsumer<Greet>("greet")
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc(
                 "flow", _ => Task.FromException(failure == "bug" ? new IOException("it broke") : new InvalidDataException("sold out"))))

@@ -67,54 +67,6 @@ public sealed class CommitTests(WorkflowHost host)
         Assert.Null(await host.Cluster.Keys.GetAsync("refused"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_commit_cannot_make_a_stream_unloadable(bool isInScope)
-    {
-        var key = $"{Guid.NewGuid():N}";
-        await host.Cluster.Streams.AppendAsync("seats", key, 0, [new SeatsChanged(5)]);
-        var loaded = await host.Cluster.Streams.LoadAsync<Seats>("seats", key);
-        var id = await host.StartAsync(context => isInScope ? context.WithCompensationAsync(_ => TakeAsync(context)) : TakeAsync(context));
-
-        var outcomes = (await host.GetAsync(id)).ReadOutputAs<string[]>()!;
-        Assert.Matches("^invalid: .*overbooked", outcomes[0]);
-        Assert.Equal("committed", outcomes[1]);
-        Assert.Equal(2, (await host.Cluster.Streams.LoadAsync<Seats>("seats", key)).State.Free);
-
-        async Task<string[]> TakeAsync(TaskOrchestrationContext context) =>
-        [
-            await TryAsync(context, new AtomicCommit().Append(loaded, new SeatsChanged(-6))),
-            await TryAsync(context, new AtomicCommit().Append(loaded, new SeatsChanged(-3))),
-        ];
-    }
-
-    [Fact]
-    public async Task A_commit_can_depend_on_a_stream_without_appending_to_it()
-    {
-        var empty = await host.Cluster.Streams.LoadAsync<Seats>("seats", "watched");
-        var id = await host.StartAsync(async context => new[]
-        {
-            await TryAsync(context, new AtomicCommit().IfUnchanged(empty).Put("watched", "1").Publish("notes", "k", new Invoice(1))),
-            await TryAsync(context, new AtomicCommit().Append(empty, new SeatsChanged(1))),
-            await TryAsync(context, new AtomicCommit().IfUnchanged(empty).Put("watched", "2")),
-            await TryAsync(context, new AtomicCommit().Append("seats", "watched", 1)),
-        });
-
-        var outcomes = (await host.GetAsync(id)).ReadOutputAs<string[]>()!;
-        Assert.Equal(["committed", "committed", "conflict", "committed"], outcomes.Select(each => each.Split(':')[0]));
-        Assert.Equal("1", (await host.Cluster.Keys.GetAsync("watched"))?.ValueAs<string>());
-    }
-
-    [Fact]
-    public async Task Events_that_are_appended_by_key_are_tried_if_the_commit_knows_their_aggregate()
-    {
-        var empty = await host.Cluster.Streams.LoadAsync<Seats>("seats", "known");
-        var commit = new AtomicCommit().IfUnchanged(empty).Append("seats", "known", null, new SeatsChanged(-1));
-
-        await Assert.ThrowsAsync<InvalidOperationException>(() => host.Cluster.CommitAsync(commit));
-    }
-
     [Fact]
     public async Task A_worker_sends_the_message_and_the_history_keeps_JSON()
     {

@@ -15,9 +15,9 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     private int _runs;
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task A_step_that_throws_on_loads_that_never_held_together_decides_again(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Today)]
+    public async Task A_step_that_throws_on_loads_that_never_held_together_decides_again(BeginsWith defaults)
     {
         await FillAsync(("a", 10), ("b", 90));
         await DeployWithRefusalAsync(defaults, context => context.CommitAsync("total", async commit =>
@@ -38,7 +38,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     [InlineData("caught refusal", "TryUpdateAsync")]
     public async Task A_step_waits_for_the_fix_of_an_exception_that_is_no_declared_refusal(string mistake, string cause)
     {
-        var broken = await DeployWithRefusalAsync(ReleaseDefaults.V0_11, context => PayAsync(context, commit => mistake == "bug"
+        var broken = await DeployWithRefusalAsync(BeginsWith.Today, context => PayAsync(context, commit => mistake == "bug"
             ? commit.UpdateAsync<Shelf>("cups", shelf => [new Filled(shelf!.Left)])
             : Record.ExceptionAsync(() => commit.UpdateAsync<Shelf>("cups", _ => throw new SoldOutException()))));
         await StartAsync();
@@ -47,7 +47,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
         await Log.WaitForAsync("Error: Workflow instance a waits for other code, because its step 'actorcluster.commit:pay'");
         await broken.StopAsync();
         await DeployWithRefusalAsync(
-            ReleaseDefaults.V0_11, context => PayAsync(context, commit => commit.UpdateAsync<Shelf>("cups", _ => [new Filled(1)])));
+            BeginsWith.Today, context => PayAsync(context, commit => commit.UpdateAsync<Shelf>("cups", _ => [new Filled(1)])));
 
         Assert.Equal(("paid", "charge"), ((await EndAsync()).ReadOutputAs<string>(), Steps));
     }
@@ -58,7 +58,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     public async Task A_declared_refusal_or_ordinary_outcome_reaches_the_workflow(Type refusal)
     {
         await DeployWithRefusalAsync(
-            ReleaseDefaults.V0_11, context => PayAsync(context, _ => throw (Exception)Activator.CreateInstance(refusal)!));
+            BeginsWith.Today, context => PayAsync(context, _ => throw (Exception)Activator.CreateInstance(refusal)!));
 
         await StartAsync();
 
@@ -73,7 +73,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     {
         await DeployServiceAsync(
             tasks => tasks.AddOrchestratorFunc("flow", context => PayAsync(context, DecideAsync)),
-            ReleaseDefaults.V0_11,
+            BeginsWith.Today,
             worker => worker
                 .AddOrdinaryOutcome<Exception>()
                 .AddOrdinaryOutcome<ActorClusterException>()
@@ -95,7 +95,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     public async Task A_step_can_return_a_refusal_as_a_value()
     {
         await FillAsync(("cups", 3));
-        await DeployWithRefusalAsync(ReleaseDefaults.V0_11, async context =>
+        await DeployWithRefusalAsync(BeginsWith.Today, async context =>
         {
             var taken = await context.CommitAsync(
                 "take", commit => commit.TryUpdateAsync<Shelf>("cups", _ => throw new SoldOutException()));
@@ -110,12 +110,12 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     [Fact]
     public async Task An_instance_that_began_with_earlier_defaults_takes_any_exception_for_a_refusal()
     {
-        var earlier = await DeployWithRefusalAsync(ReleaseDefaults.V0_10, RunAsync);
+        var earlier = await DeployWithRefusalAsync(BeginsWith.Defaults10, RunAsync);
         await StartAsync();
         await Clock.SettleAsync();
         await earlier.StopAsync();
 
-        await DeployWithRefusalAsync(ReleaseDefaults.V0_11, RunAsync);
+        await DeployWithRefusalAsync(BeginsWith.Today, RunAsync);
         await Client.RaiseEventAsync("a", "go", true);
 
         Assert.Equal($"{typeof(ArgumentException)}", (await EndAsync()).ReadOutputAs<string>());
@@ -134,8 +134,8 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     [Fact]
     public async Task A_step_that_catches_a_failed_load_commits_nothing()
     {
-        await Cluster.Streams.AppendAsync("shelves", "cups", 0, [new NewEvent("FromALaterBuild", "cups", "{}")]);
-        await DeployWithRefusalAsync(ReleaseDefaults.V0_10, context => PayAsync(context, async commit =>
+        await Cluster.AppendUncheckedAsync("shelves", "cups", 0, [new NewEvent("FromALaterBuild", "cups", "{}")]);
+        await DeployWithRefusalAsync(BeginsWith.Defaults10, context => PayAsync(context, async commit =>
         {
             await Record.ExceptionAsync(() => commit.LoadAsync<Shelf>("cups"));
             commit.Put("sold out", "");
@@ -152,10 +152,10 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_11, true, "paid")]
-    [InlineData(ReleaseDefaults.V0_11, false, ErrorCodes.Conflict)]
-    [InlineData(ReleaseDefaults.V0_10, true, ErrorCodes.Conflict)]
-    public async Task A_history_that_names_its_conditions_tells_lost_races_for_a_value(ReleaseDefaults defaults, bool isRace, string end)
+    [InlineData(BeginsWith.Today, true, "paid")]
+    [InlineData(BeginsWith.Today, false, ErrorCodes.Conflict)]
+    [InlineData(BeginsWith.Defaults10, true, ErrorCodes.Conflict)]
+    public async Task A_history_that_names_its_conditions_tells_lost_races_for_a_value(BeginsWith defaults, bool isRace, string end)
     {
         await Cluster.Keys.PutAsync("counter", "0");
         await DeployWithRefusalAsync(defaults, RunAsync);
@@ -173,9 +173,9 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_11, 30, 59)]
-    [InlineData(ReleaseDefaults.V0_10, 4, 10)]
-    public async Task Parallel_commits_on_one_stream_retry_in_order_if_their_history_allows(ReleaseDefaults defaults, int count, int steps)
+    [InlineData(BeginsWith.Today, 30, 59)]
+    [InlineData(BeginsWith.Defaults10, 4, 10)]
+    public async Task Parallel_commits_on_one_stream_retry_in_order_if_their_history_allows(BeginsWith defaults, int count, int steps)
     {
         await DeployWithRefusalAsync(defaults, RunAsync);
 
@@ -212,7 +212,7 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
     }
 
     private Task<Microsoft.Extensions.Hosting.IHost> DeployWithRefusalAsync(
-        ReleaseDefaults defaults, Func<TaskOrchestrationContext, Task<string>> code) => DeployServiceAsync(
+        BeginsWith defaults, Func<TaskOrchestrationContext, Task<string>> code) => DeployServiceAsync(
         tasks => tasks.AddOrchestratorFunc("flow", code),
         defaults,
         worker => worker.AddOrdinaryOutcome<DeclinedException>().Services.AddRefusal<SoldOutException>());

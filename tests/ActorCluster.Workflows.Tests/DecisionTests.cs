@@ -190,7 +190,7 @@ public sealed class DecisionTests(WorkflowHost host)
     [Fact]
     public async Task A_stream_that_cannot_be_loaded_is_no_refusal_and_the_step_waits_for_it()
     {
-        await host.Cluster.Streams.AppendAsync("shelves", _key, 0, [new NewEvent("FromALaterBuild", _key, "{}")]);
+        await host.Cluster.AppendUncheckedAsync("shelves", _key, 0, [new NewEvent("FromALaterBuild", _key, "{}")]);
         var id = await host.StartAsync(
             context => context.UpdateAsync<Shelf, int>(_key, _ => [new Filled(1)], shelf => shelf!.Left), settles: false);
         await Eventually.HoldsAsync("the step is parked", async () =>
@@ -246,5 +246,5 @@ public sealed class DecisionTests(WorkflowHost host)
 
     private Task<OrchestrationMetadata> EndAsync(string id) => host.Client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true);
 
-    private sealed class SoldOutException() : Exception("sold out");
+    internal sealed class SoldOutException() : Exception("sold out");
 }

@@ -23,9 +23,9 @@ public sealed class DeclaredTypeTests
     private readonly RecordedLog _log = new();
 
     [Fact]
-    public async Task With_the_defaults_of_0_11_each_typed_call_refuses_a_subclass()
+    public async Task Each_typed_call_refuses_a_subclass()
     {
-        await using var host = await StartAsync<Bill>(ReleaseDefaults.V0_11, new DiscountedBill(100, 30));
+        await using var host = await StartAsync<Bill>(BeginsWith.Today, new DiscountedBill(100, 30));
 
         foreach (var way in ByClient)
         {
@@ -40,28 +40,21 @@ public sealed class DeclaredTypeTests
     }
 
     [Theory]
-    [InlineData("start")]
-    [InlineData("commit's start")]
     [InlineData("activity")]
     [InlineData("decision's result")]
-    public async Task With_earlier_defaults_a_subclass_gets_one_warning(string way)
+    public async Task An_instance_that_began_with_earlier_defaults_passes_a_subclass(string way)
     {
         Bill bill = new DiscountedBill(100, 30);
-        await using var host = await StartAsync(ReleaseDefaults.V0_10, bill);
+        await using var host = await StartAsync(BeginsWith.Defaults10, bill);
 
-        for (var round = 0; round < 2; round++)
-        {
-            await (ByClient.Contains(way) ? SendAsync(host, way, bill) : RunAsync(host, way));
-        }
-
-        Assert.Contains(Loss, Assert.Single(_log.Lines));
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await RunAsync(host, way)).RuntimeStatus);
     }
 
     [Fact]
     public async Task A_declared_subclass_arrives_whole()
     {
         Card card = new GoldCard(5);
-        await using var host = await StartAsync(ReleaseDefaults.V0_11, card);
+        await using var host = await StartAsync(BeginsWith.Today, card);
 
         await SendAsync(host, "start", card);
         await SendAsync(host, "commit's start", card);
@@ -76,15 +69,15 @@ public sealed class DeclaredTypeTests
     [Fact]
     public async Task A_collection_passes_as_its_interface()
     {
-        await using var host = await StartAsync<IReadOnlyList<int>>(ReleaseDefaults.V0_11, new List<int> { 1, 2 });
+        await using var host = await StartAsync<IReadOnlyList<int>>(BeginsWith.Today, new List<int> { 1, 2 });
 
         Assert.Equal("[1,2]", (await RunAsync(host, "child")).SerializedOutput);
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task A_lazy_sequence_runs_only_once(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults10)]
+    [InlineData(BeginsWith.Today)]
+    public async Task A_lazy_sequence_runs_only_once(BeginsWith defaults)
     {
         var last = 0;
         await using var host = await StartAsync(defaults, Enumerable.Range(1, 2).Select(_ => ++last));
@@ -93,9 +86,9 @@ public sealed class DeclaredTypeTests
     }
 
     [Fact]
-    public async Task With_the_defaults_of_0_11_a_decision_that_returns_a_subclass_waits_for_a_fix()
+    public async Task A_decision_that_returns_a_subclass_waits_for_a_fix()
     {
-        await using var host = await StartAsync<Bill>(ReleaseDefaults.V0_11, new DiscountedBill(100, 30));
+        await using var host = await StartAsync<Bill>(BeginsWith.Today, new DiscountedBill(100, 30));
 
         await host.Cluster.CommitAsync(new AtomicCommit().StartWorkflow("flow", "decision's result"));
 
@@ -130,9 +123,9 @@ public sealed class DeclaredTypeTests
         return value;
     }
 
-    private Task<ActorClusterTestHost> StartAsync<T>(ReleaseDefaults defaults, T value) => ActorClusterTestHost.StartAsync(all => all
+    private Task<ActorClusterTestHost> StartAsync<T>(BeginsWith defaults, T value) => ActorClusterTestHost.StartAsync(all => all
         .AddSingleton<ILoggerProvider>(_log)
-        .AddActorClusterService("shop", defaults)
+        .AddService("shop", defaults)
         .AddWorkflows(tasks => tasks
             .AddOrchestrator<EchoFlow<T>>()
             .AddActivity<Echo<T>>()

@@ -19,7 +19,6 @@ public sealed class DeniedCommitTests
 
     [Theory]
     [InlineData("commit")]
-    [InlineData("last commit")]
     [InlineData("decision")]
     public async Task A_charged_order_is_paid_when_a_missing_permission_is_back(string way)
     {
@@ -31,12 +30,11 @@ public sealed class DeniedCommitTests
         var log = new RecordedLog();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<ILoggerProvider>(log).AddActorClusterClient($"Endpoints={address};User=shop;Password=pw");
-        builder.Services.AddActorClusterService("shop", ReleaseDefaults.V0_10)
+        builder.Services.AddActorClusterService("shop")
             .CopyMessages()
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => way switch
             {
                 "commit" => context.CommitAsync(Pay(new())),
-                "last commit" => context.CommitLastAsync(Pay(new())),
                 _ => context.CommitAsync("pay", commit => Task.FromResult(Pay(commit)) as Task),
             }));
         using var service = builder.Build();
@@ -65,7 +63,7 @@ public sealed class DeniedCommitTests
         await AddUsersAsync(address);
         var options = new TaskOptions { Tags = new Dictionary<string, string> { ["actorcluster.stream"] = "1" } };
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterClient($"Endpoints={address};User=shop;Password=pw");
+        builder.Services.AddActorClusterClient($"Endpoints={address};User=shop;Password=pw").AddActorClusterService("shop");
         builder.Services.AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", async context =>
         {
             var failure = await Record.ExceptionAsync(() => context.CallActivityAsync("actorcluster.wait:receipts", "1", options));

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Core;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -36,8 +38,12 @@ public abstract class Deployments : IAsyncLifetime
 
     private WorkflowService Service => Node.Replica.WorkflowService;
 
-    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(
-        services => services.AddSingleton(FillableDisk.NewPlatform()).AddWorkflowClient());
+    public async Task InitializeAsync()
+    {
+        _node = await ActorClusterTestHost.StartAsync(services => services.AddSingleton(FillableDisk.NewPlatform()).AddWorkflowClient());
+        Clock.AllowsStuckWorkflows = true;
+        Clock.AllowsFailures = true;
+    }
 
     public async Task DisposeAsync()
     {
@@ -49,10 +55,17 @@ public abstract class Deployments : IAsyncLifetime
     protected async Task<IHost> DeployAsync(Action<DurableTaskRegistry> tasks, Action<IDurableTaskWorkerBuilder>? configure = null)
     {
         var before = await WorkersAsync();
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+
+        // These tests deploy changes that a contract would refuse in production.
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         var worker = builder.Services.AddSingleton(_node.Cluster).CopyMessages()
             .AddWorkflows(all => tasks(all.AddActivityFunc<string>("step", (_, step) => Done.Enqueue(step))));
         configure?.Invoke(worker);
+        if (!builder.Services.Any(each => each.ServiceType == typeof(ServiceIdentity)))
+        {
+            builder.Services.AddActorClusterService("shop");
+        }
+
         var host = builder.Build();
         _workers.Add(host);
         await Task.Run(() => host.StartAsync());

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
-/// <summary>With the new defaults, a mistake fails the start of a service, or its test.</summary>
+/// <summary>A mistake fails the start of a service, or its test.</summary>
 public sealed class EarlyMistakeTests
 {
     [Fact]
@@ -19,7 +19,6 @@ public sealed class EarlyMistakeTests
 
         Assert.StartsWith("activity 'Restock' cannot run", error.Message);
         Assert.Contains("AddAggregate<T>()", error.Message);
-        await using var earlier = await StartAsync(tasks => tasks.AddActivity<Restock>(), ReleaseDefaults.V0_9);
     }
 
     [Fact]
@@ -55,8 +54,8 @@ public sealed class EarlyMistakeTests
     }
 
     private static Task<ActorClusterTestHost> StartAsync(
-        Action<DurableTaskRegistry> tasks, ReleaseDefaults defaults = ReleaseDefaults.V0_10) =>
-        ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("shop", defaults).AddWorkflows(tasks));
+        Action<DurableTaskRegistry> tasks, BeginsWith defaults = BeginsWith.Today) =>
+        ActorClusterTestHost.StartAsync(services => services.AddService("shop", defaults).AddWorkflows(tasks));
 
     private sealed class Restock(IAggregateStore<Shelf> shelves) : TaskActivity<string, long>
     {

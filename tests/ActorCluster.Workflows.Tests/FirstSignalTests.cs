@@ -15,9 +15,9 @@ public sealed class FirstSignalTests : ServiceDeployments
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task A_payment_between_two_attempts_reaches_the_next_wait(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Today)]
+    public async Task A_payment_between_two_attempts_reaches_the_next_wait(BeginsWith defaults)
     {
         await DeployAsync(defaults, async context =>
         {
@@ -42,9 +42,9 @@ public sealed class FirstSignalTests : ServiceDeployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task Signals_of_one_turn_go_to_one_wait_each_and_early_ones_in_the_order_of_the_list(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Today)]
+    public async Task Signals_of_one_turn_go_to_one_wait_each_and_early_ones_in_the_order_of_the_list(BeginsWith defaults)
     {
         await DeployAsync(defaults, async context =>
         {
@@ -64,7 +64,7 @@ public sealed class FirstSignalTests : ServiceDeployments
     [Fact]
     public async Task A_signal_that_was_not_taken_passes_to_the_next_execution_and_no_timer_keeps_the_instance()
     {
-        await DeployAsync(ReleaseDefaults.V0_11, async context =>
+        await DeployAsync(BeginsWith.Today, async context =>
         {
             var taken = $"{context.GetInput<object>()}{await TakeAsync(context)};";
             if (context.GetInput<object>() is null)
@@ -83,7 +83,7 @@ public sealed class FirstSignalTests : ServiceDeployments
     [Fact]
     public async Task An_unreadable_signal_holds_the_wait_until_an_operator_drops_it()
     {
-        await DeployAsync(ReleaseDefaults.V0_11, TakeAsync);
+        await DeployAsync(BeginsWith.Today, TakeAsync);
         await Client.RaiseEventAsync("a", "paid", "much");
         await ProblemAsync(WaitProblem.Parked);
         await Client.RaiseEventAsync("a", Waived, "sam");
@@ -98,7 +98,7 @@ public sealed class FirstSignalTests : ServiceDeployments
     [Fact]
     public async Task A_cancel_ends_the_wait_and_is_no_timeout()
     {
-        await DeployAsync(ReleaseDefaults.V0_11, async context =>
+        await DeployAsync(BeginsWith.Today, async context =>
         {
             await context.CallActivityAsync("step", await TakeAsync(context));
             return "";
@@ -117,7 +117,7 @@ public sealed class FirstSignalTests : ServiceDeployments
             var first => $"{first}",
         };
 
-    private async Task DeployAsync(ReleaseDefaults defaults, Func<TaskOrchestrationContext, Task<string>> code)
+    private async Task DeployAsync(BeginsWith defaults, Func<TaskOrchestrationContext, Task<string>> code)
     {
         await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", code), defaults);
         await StartAsync();

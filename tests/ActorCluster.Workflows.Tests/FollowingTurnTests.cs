@@ -21,9 +21,9 @@ public sealed class FollowingTurnTests : ServiceDeployments
 
     /// <summary>A busy machine can make any one turn too late, so the test repeats the workflow.</summary>
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10, 5)]
-    [InlineData(ReleaseDefaults.V0_11, 3)]
-    public async Task Two_decisions_around_an_activity_take_these_entries(ReleaseDefaults defaults, int entries)
+    [InlineData(BeginsWith.Defaults10, 5)]
+    [InlineData(BeginsWith.Today, 3)]
+    public async Task Two_decisions_around_an_activity_take_these_entries(BeginsWith defaults, int entries)
     {
         await DeployServiceAsync(Tasks, defaults);
         var number = 0;
@@ -61,7 +61,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
                 });
                 await context.CallActivityAsync("step", $"{left}");
             }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
 
         foreach (var id in new[] { "a", "b", "c" })
         {
@@ -89,7 +89,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
 
                 return matches;
             }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
 
         var ends = await Task.WhenAll(Enumerable.Range(0, 3).Select(async number => await EndAsync(await StartAsync($"{number}"))));
 
@@ -106,7 +106,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
                 Interlocked.Add(ref _runs, context.IsReplaying ? 0 : 1);
                 return await FillAsync(context);
             }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
 
         foreach (var number in new[] { 1, 2, 3, 4 })
         {
@@ -126,7 +126,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
                 await Task.WhenAny(wait, context.CallActivityAsync("step", "a"));
                 return await FillAsync(context);
             }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
 
         foreach (var id in new[] { "1", "2", "3" })
         {
@@ -154,7 +154,7 @@ public sealed class FollowingTurnTests : ServiceDeployments
                 (result > 1 ? hasResponded : hasSecondResult).Wait();
                 return result;
             }),
-            ReleaseDefaults.V0_11,
+            BeginsWith.Today,
             worker => worker.Services.AddBelowWorker(new FirstTurnFails())
                 .Configure<GrpcDurableTaskWorkerOptions>(options => options.Interceptors.Add(new FollowerTap(hasResponded.Set))));
 

@@ -15,7 +15,6 @@ public sealed class ForeignScopeTests : Deployments
     [InlineData("decision", "default")]
     [InlineData("decision", "orders")]
     [InlineData("commit", "orders")]
-    [InlineData("last commit", "orders")]
     [InlineData("child", "orders")]
     [InlineData("activity", "orders")]
     [InlineData("entity", "orders")]
@@ -23,7 +22,7 @@ public sealed class ForeignScopeTests : Deployments
     [InlineData("inside a decision", "orders")]
     public async Task A_workflow_cannot_take_a_step_in_the_scope_of_another_space(string step, string own)
     {
-        await RunAsync(step, own, entered: "stock", ReleaseDefaults.V0_10);
+        await RunAsync(step, own, entered: "stock", BeginsWith.Defaults10);
 
         using var scope = SpaceScope.Enter(own);
         Assert.Contains("in the scope of 'stock'", (await EndAsync()).FailureDetails?.ErrorMessage);
@@ -33,10 +32,10 @@ public sealed class ForeignScopeTests : Deployments
     }
 
     [Theory]
-    [InlineData("default", "default", ReleaseDefaults.V0_10)]
-    [InlineData("orders", "orders", ReleaseDefaults.V0_10)]
-    [InlineData("orders", "stock", ReleaseDefaults.V0_9)]
-    public async Task A_workflow_may_enter_its_own_space_and_with_earlier_defaults_any(string own, string entered, ReleaseDefaults defaults)
+    [InlineData("default", "default", BeginsWith.Defaults10)]
+    [InlineData("orders", "orders", BeginsWith.Defaults10)]
+    [InlineData("orders", "stock", BeginsWith.Defaults0)]
+    public async Task A_workflow_may_enter_its_own_space_and_with_earlier_defaults_any(string own, string entered, BeginsWith defaults)
     {
         await RunAsync("decision", own, entered, defaults);
 
@@ -97,7 +96,6 @@ public sealed class ForeignScopeTests : Deployments
         {
             "decision" => context.UpdateAsync<Shelf>("tea", _ => [new Filled(1)]),
             "commit" => context.CommitAsync(new AtomicCommit().Put("tea", "1")),
-            "last commit" => context.CommitLastAsync(new AtomicCommit().Put("tea", "1")),
             "child" => context.CallSubOrchestratorAsync("child"),
             "entity" => context.Entities.SignalEntityAsync(new EntityInstanceId("shelf", "tea"), "fill"),
             _ => context.CallActivityAsync("step", "fill"),
@@ -106,13 +104,13 @@ public sealed class ForeignScopeTests : Deployments
 
     private Task<Shelf?> ShelfInAsync(string space) => Cluster.InSpace(space).CommitAsync(commit => commit.LoadAsync<Shelf>("tea"));
 
-    private async Task RunAsync(string step, string own, string entered, ReleaseDefaults defaults)
+    private async Task RunAsync(string step, string own, string entered, BeginsWith defaults)
     {
         await Cluster.Spaces.CreateAsync("stock");
         await Cluster.Spaces.CreateAsync("orders");
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => Node.CreateClient());
-        var worker = builder.Services.AddActorClusterService("shelves", defaults).CopyMessages().AddWorkflows(tasks => tasks
+        var worker = builder.Services.AddService("shelves", defaults).CopyMessages().AddWorkflows(tasks => tasks
             .AddOrchestratorFunc("flow", context => TakeAsync(context, step, entered))
             .AddOrchestratorFunc("child", context => context.CallActivityAsync("step", "child"))
             .AddActivityFunc<string>("step", (_, name) => Done.Enqueue(name)));

@@ -74,7 +74,7 @@ public sealed class FullDiskTests : Deployments
             .AddOrchestratorFunc("flow", async context =>
             {
                 await context.CallActivityAsync("charge");
-                await context.CommitLastAsync(new AtomicCommit().PutValue("paid", 5));
+                await context.CommitAsync(new AtomicCommit().PutValue("paid", 5));
             }));
         await StartAsync();
         await AwaitItemAsync("the commit waits for its next attempt", item => item.Kind == WorkKind.Timer);

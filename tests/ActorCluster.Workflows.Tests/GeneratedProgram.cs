@@ -79,7 +79,7 @@ internal sealed class GeneratedProgram(int seed)
             6 => context => NameAsync("timer", context.CreateTimer(TimeSpan.FromDays(4), CancellationToken.None)),
             7 => context => context.WaitForExternalEvent<string>("go"),
             8 => context => NameAsync("commit", context.CommitAsync(name, new AtomicCommit().Put(name, "1"))),
-            9 => context => NameAsync("last", context.CommitLastAsync(new AtomicCommit().Delete(name))),
+            9 => context => NameAsync("last", context.CommitAsync(new AtomicCommit().Delete(name))),
             10 => Send,
             _ => context => Task.FromResult($"{context.GetInput<int>()} {context.NewGuid()} {context.CurrentUtcDateTime:O}"),
         };

@@ -21,7 +21,7 @@ public sealed class GuardedStepTests : ServiceDeployments
     [InlineData("a GuestId is not the ID of Seat")]
     public async Task A_step_waits_for_the_fix_of_its_aggregate_or_ID(string mistake)
     {
-        await DeployAsync(ReleaseDefaults.V0_11, context => mistake.StartsWith("Misspelled", StringComparison.Ordinal)
+        await DeployAsync(BeginsWith.Today, context => mistake.StartsWith("Misspelled", StringComparison.Ordinal)
             ? context.UpdateAsync<Misspelled>("1", _ => [new Opened()])
             : context.UpdateAsync<Seat>(new GuestId(1), _ => [new Opened()]));
 
@@ -34,7 +34,7 @@ public sealed class GuardedStepTests : ServiceDeployments
     [Fact]
     public async Task A_wait_for_another_aggregate_s_ID_waits_for_its_fix()
     {
-        await DeployAsync(ReleaseDefaults.V0_11, context => context.WaitUntilAsync<Seat>(new GuestId(1), _ => true));
+        await DeployAsync(BeginsWith.Today, context => context.WaitUntilAsync<Seat>(new GuestId(1), _ => true));
 
         await StartAsync();
 
@@ -44,12 +44,12 @@ public sealed class GuardedStepTests : ServiceDeployments
     [Fact]
     public async Task A_wait_keeps_the_guards_that_its_instance_began_with()
     {
-        var began = await DeployAsync(ReleaseDefaults.V0_10, RunAsync);
+        var began = await DeployAsync(BeginsWith.Defaults10, RunAsync);
         await StartAsync();
         await Clock.SettleAsync();
         await began.StopAsync();
 
-        await DeployAsync(ReleaseDefaults.V0_11, RunAsync);
+        await DeployAsync(BeginsWith.Today, RunAsync);
         await Client.RaiseEventAsync("a", "go", true);
 
         Assert.Null((await EndAsync()).FailureDetails);
@@ -62,18 +62,18 @@ public sealed class GuardedStepTests : ServiceDeployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10, "commit", false)]
-    [InlineData(ReleaseDefaults.V0_10, "decision", false)]
-    [InlineData(ReleaseDefaults.V0_11, "commit", true)]
-    [InlineData(ReleaseDefaults.V0_11, "decision", true)]
-    public async Task A_delayed_event_is_refused_unless_its_instance_began_earlier(ReleaseDefaults first, string way, bool isRefused)
+    [InlineData(BeginsWith.Defaults10, "commit", false)]
+    [InlineData(BeginsWith.Defaults10, "decision", false)]
+    [InlineData(BeginsWith.Today, "commit", true)]
+    [InlineData(BeginsWith.Today, "decision", true)]
+    public async Task A_delayed_event_is_refused_unless_its_instance_began_earlier(BeginsWith first, string way, bool isRefused)
     {
         var began = await DeployAsync(first, RunAsync);
         await StartAsync();
         await Clock.SettleAsync();
         await began.StopAsync();
 
-        await DeployAsync(ReleaseDefaults.V0_11, RunAsync);
+        await DeployAsync(BeginsWith.Today, RunAsync);
         await Client.RaiseEventAsync("a", "go", true);
 
         Assert.Equal(isRefused, (await EndAsync()).FailureDetails?.ErrorMessage.Contains("a delayed event") == true);
@@ -90,7 +90,7 @@ public sealed class GuardedStepTests : ServiceDeployments
         static AtomicCommit Delay(AtomicCommit commit) => commit.PublishLater("1", new Issued(), TimeSpan.FromDays(1));
     }
 
-    private Task<IHost> DeployAsync(ReleaseDefaults defaults, Func<TaskOrchestrationContext, Task> code) =>
+    private Task<IHost> DeployAsync(BeginsWith defaults, Func<TaskOrchestrationContext, Task> code) =>
         DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", code), defaults, worker =>
         {
             worker.Services.AddClusterApi(_ => Node.CreateClient());

@@ -21,13 +21,13 @@ public sealed class LongLifeTests
     private static readonly AsyncLocal<string?> User = new();
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_11, null, 11)]
-    [InlineData(ReleaseDefaults.V0_11, "1.0", 0)]
-    [InlineData(ReleaseDefaults.V0_10, null, 0)]
-    public async Task A_new_step_reaches_an_old_instance_when_it_continues_as_new(ReleaseDefaults defaults, string? named, int months)
+    [InlineData(BeginsWith.Today, null, 11)]
+    [InlineData(BeginsWith.Today, "1.0", 0)]
+    [InlineData(BeginsWith.Defaults10, null, 0)]
+    public async Task A_new_step_reaches_an_old_instance_when_it_continues_as_new(BeginsWith defaults, string? named, int months)
     {
         ConcurrentQueue<int> taxed = [];
-        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("desks", defaults)
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddService("desks", defaults)
             .AddWorkflows(tasks => tasks.AddActivityFunc<int>("tax", (_, month) => taxed.Enqueue(month))
                 .AddOrchestratorFunc<int>("flow", async (context, month) =>
                 {
@@ -46,7 +46,7 @@ public sealed class LongLifeTests
     [Fact]
     public async Task A_canceled_customer_subscribes_again_under_the_same_id()
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_10);
+        await using var host = await StartAsync(BeginsWith.Defaults10);
         var subscribe = new AtomicCommit().Workflow<Renewal>().StartAnew(30, "acme");
         await host.Cluster.CommitAsync(subscribe);
         await host.Clock.SettleAsync();
@@ -67,7 +67,7 @@ public sealed class LongLifeTests
     [Fact]
     public async Task A_repeated_commit_does_not_start_its_ended_instance_anew()
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_11);
+        await using var host = await StartAsync(BeginsWith.Today);
         var subscribe = new AtomicCommit().Workflow<Renewal>().StartAnew(1, "acme")
             .Publish("desks", NewEvent.Of("subscribed", "acme", 1) with { MessageId = "once" });
         await host.Cluster.CommitAsync(subscribe);
@@ -86,7 +86,7 @@ public sealed class LongLifeTests
     [InlineData("running")]
     public async Task A_webhook_s_event_is_stored_although_its_signal_is_dropped(string id)
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_10);
+        await using var host = await StartAsync(BeginsWith.Defaults10);
         await host.Cluster.CommitAsync(new AtomicCommit().Workflow<Renewal>().Start(0, "ended").Workflow<Renewal>().Start(30, "running"));
         await host.Clock.AdvanceAsync(Day);
 
@@ -101,7 +101,7 @@ public sealed class LongLifeTests
     [Fact]
     public async Task The_json_of_a_commit_has_both_options()
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_10);
+        await using var host = await StartAsync(BeginsWith.Defaults10);
         const string body = """
             {"startWorkflows": [{"name": "Renewal", "id": "acme", "input": 0, "anew": true}],
              "raiseEvents": [{"id": "missing", "name": "paid", "ifRunning": true}]}
@@ -118,9 +118,9 @@ public sealed class LongLifeTests
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10, OrchestrationRuntimeStatus.Terminated)]
-    [InlineData(ReleaseDefaults.V0_11, null)]
-    public async Task A_canceled_instance_expires_like_a_completed_one(ReleaseDefaults defaults, OrchestrationRuntimeStatus? left)
+    [InlineData(BeginsWith.Defaults10, OrchestrationRuntimeStatus.Terminated)]
+    [InlineData(BeginsWith.Today, null)]
+    public async Task A_canceled_instance_expires_like_a_completed_one(BeginsWith defaults, OrchestrationRuntimeStatus? left)
     {
         await using var host = await StartAsync(defaults);
         await host.Cluster.CommitAsync(new AtomicCommit().Workflow<Renewal>().Start(30, "canceled"));
@@ -212,8 +212,8 @@ public sealed class LongLifeTests
 
     private static bool IsFilled(Shelf? shelf) => shelf is not null;
 
-    private static Task<ActorClusterTestHost> StartAsync(ReleaseDefaults defaults) => ActorClusterTestHost.StartAsync(services => services
-        .AddActorClusterService("desks", defaults, service => service.KeepCompletedWorkflows = 30 * Day)
+    private static Task<ActorClusterTestHost> StartAsync(BeginsWith defaults) => ActorClusterTestHost.StartAsync(services => services
+        .AddService("desks", defaults, service => service.KeepCompletedWorkflows = 30 * Day)
         .AddWorkflows(tasks => tasks.AddOrchestrator<Renewal>()));
 
     private static async Task<OrchestrationRuntimeStatus?> StatusAsync(ActorClusterTestHost host, string id) =>

@@ -18,7 +18,7 @@ public sealed class LostWorkTests : ServiceDeployments
     {
         var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await DeployAsync(tasks => tasks.AddActivityFunc("charge", _ => answer.Task));
-        var deployed = await DeployServiceAsync(Register, ReleaseDefaults.V0_11);
+        var deployed = await DeployServiceAsync(Register, BeginsWith.Today);
         await StartAsync();
         await AwaitItemAsync("the charge runs", item => item is { Kind: WorkKind.Activity, State: WorkState.Leased });
         await deployed.StopAsync();
@@ -26,7 +26,7 @@ public sealed class LostWorkTests : ServiceDeployments
         await AwaitItemAsync("its result waits for a worker", item => item.Kind == WorkKind.Turn);
 
         await CancelAsync();
-        await DeployServiceAsync(Register, ReleaseDefaults.V0_11);
+        await DeployServiceAsync(Register, BeginsWith.Today);
 
         Assert.Equal(OrchestrationRuntimeStatus.Terminated, (await EndAsync()).RuntimeStatus);
         Assert.Contains("activity 'charge' has completed just before the cancel", await ProblemAsync(WaitProblem.Parked));
@@ -49,7 +49,7 @@ public sealed class LostWorkTests : ServiceDeployments
                     await Task.WhenAny(context.CallSubOrchestratorAsync("child", new SubOrchestrationOptions(instanceId: "bug")));
                     await Task.WhenAny(context.CallSubOrchestratorAsync("child", new SubOrchestrationOptions(instanceId: "declared")));
                 }),
-            ReleaseDefaults.V0_11,
+            BeginsWith.Today,
             worker => worker.AddOrdinaryOutcome<IOException>());
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync(await StartAsync())).RuntimeStatus);
@@ -71,7 +71,7 @@ public sealed class LostWorkTests : ServiceDeployments
                     await context.CallActivityAsync("step", "ask");
                     throw new FormatException("a bug");
                 }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
         await StartAsync();
 
         Assert.Contains("open steps have ended. System.FormatException: a bug", await ProblemAsync(WaitProblem.Stalled));
@@ -86,7 +86,7 @@ public sealed class LostWorkTests : ServiceDeployments
             tasks => tasks
                 .AddOrchestratorFunc("child", context => context.WaitForExternalEvent<int>("approved"))
                 .AddOrchestratorFunc("flow", ThrowBesideChild),
-            ReleaseDefaults.V0_11,
+            BeginsWith.Today,
             worker => worker.AddOrdinaryOutcome<IOException>());
         await StartAsync("declared");
         await Clock.SettleAsync();
@@ -109,7 +109,7 @@ public sealed class LostWorkTests : ServiceDeployments
     public async Task A_foreign_await_beside_an_open_wait_is_stalled_until_a_deployment_fixes_it(bool isInEarlyTurn)
     {
         var foreign = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var broken = await DeployServiceAsync(tasks => Register(tasks, foreign.Task), ReleaseDefaults.V0_11);
+        var broken = await DeployServiceAsync(tasks => Register(tasks, foreign.Task), BeginsWith.Today);
         await StartAsync();
         await Eventually.HoldsAsync("the turn is recorded", async () => (await InfoAsync()).CustomStatus is not null);
 
@@ -117,7 +117,7 @@ public sealed class LostWorkTests : ServiceDeployments
 
         Assert.Contains("continued outside its turn", await ProblemAsync(WaitProblem.Stalled));
         await broken.StopAsync();
-        await DeployServiceAsync(tasks => Register(tasks, Task.CompletedTask), ReleaseDefaults.V0_11);
+        await DeployServiceAsync(tasks => Register(tasks, Task.CompletedTask), BeginsWith.Today);
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
 

@@ -12,9 +12,9 @@ namespace ActorCluster.Tests.Workflows.Package;
 public sealed class LoudFailureTests : ServiceDeployments
 {
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_10)]
-    public async Task A_failed_instance_is_an_error_and_a_warning_until_it_is_dismissed(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Defaults10)]
+    public async Task A_failed_instance_is_an_error_and_a_warning_until_it_is_dismissed(BeginsWith defaults)
     {
         await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", int (_) => throw new FormatException("a bug")), defaults);
         await StartAsync();

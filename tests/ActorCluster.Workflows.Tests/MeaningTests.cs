@@ -16,18 +16,18 @@ public sealed class MeaningTests : ServiceDeployments
     private static readonly WorkflowSignal<bool> Approved = new("approved");
 
     [Theory]
-    [InlineData("infinite", ReleaseDefaults.V0_11, "approved")]
-    [InlineData("infinite by name", ReleaseDefaults.V0_11, "approved")]
-    [InlineData("longest", ReleaseDefaults.V0_11, "approved")]
-    [InlineData("infinite", ReleaseDefaults.V0_10, "expired")]
+    [InlineData("infinite", BeginsWith.Today, "approved")]
+    [InlineData("infinite by name", BeginsWith.Today, "approved")]
+    [InlineData("longest", BeginsWith.Today, "approved")]
+    [InlineData("infinite", BeginsWith.Defaults10, "expired")]
     public async Task An_infinite_timeout_waits_if_the_execution_began_with_the_defaults_of_0_11(
-        string timeout, ReleaseDefaults defaults, string outcome)
+        string timeout, BeginsWith defaults, string outcome)
     {
         var first = await DeployServiceAsync(tasks => RegisterApproval(tasks, timeout), defaults);
         await StartAsync();
         await Clock.AdvanceAsync(TimeSpan.FromMinutes(1));
         await first.StopAsync();
-        var other = defaults == ReleaseDefaults.V0_11 ? ReleaseDefaults.V0_10 : ReleaseDefaults.V0_11;
+        var other = defaults == BeginsWith.Today ? BeginsWith.Defaults10 : BeginsWith.Today;
         await DeployServiceAsync(tasks => RegisterApproval(tasks, timeout), other);
 
         await Client.RaiseEventAsync("a", Approved, true);
@@ -39,7 +39,7 @@ public sealed class MeaningTests : ServiceDeployments
     [Fact]
     public async Task A_cancel_ends_an_infinite_timeout_and_is_not_taken_for_its_expiry()
     {
-        await DeployServiceAsync(tasks => RegisterApproval(tasks, "infinite"), ReleaseDefaults.V0_11);
+        await DeployServiceAsync(tasks => RegisterApproval(tasks, "infinite"), BeginsWith.Today);
         await Client.WaitForInstanceStartAsync(await StartAsync());
 
         await CancelAsync();
@@ -60,7 +60,7 @@ public sealed class MeaningTests : ServiceDeployments
                 await Task.WhenAny(timer);
                 return timer.IsCanceled;
             }),
-            ReleaseDefaults.V0_11);
+            BeginsWith.Today);
 
         Assert.True((await EndAsync(await StartAsync())).ReadOutputAs<bool>());
     }
@@ -68,16 +68,16 @@ public sealed class MeaningTests : ServiceDeployments
     [Theory]
     [InlineData("bob")]
     [InlineData("Ann")]
-    public async Task With_the_defaults_of_0_11_swapped_updates_of_one_topic_are_a_mismatch(string other)
+    public async Task Swapped_updates_of_one_topic_are_a_mismatch(string other)
     {
-        var first = await DeployServiceAsync(tasks => RegisterTransfer(tasks, "ann", other), ReleaseDefaults.V0_11);
+        var first = await DeployServiceAsync(tasks => RegisterTransfer(tasks, "ann", other), BeginsWith.Today);
         await StartAsync();
         await Clock.SettleAsync();
         await first.StopAsync();
 
         await Assert.ThrowsAsync<WorkflowReplayException>(() =>
             WorkflowReplay.VerifyAsync(Cluster.ExportWorkflowHistoriesAsync("flow"), tasks => RegisterTransfer(tasks, other, "ann")));
-        await DeployServiceAsync(tasks => RegisterTransfer(tasks, other, "ann"), ReleaseDefaults.V0_11);
+        await DeployServiceAsync(tasks => RegisterTransfer(tasks, other, "ann"), BeginsWith.Today);
         await Client.RaiseEventAsync("a", Approved, true);
 
         Assert.Contains("update shelves", await ProblemAsync(WaitProblem.Mismatch));
@@ -91,7 +91,7 @@ public sealed class MeaningTests : ServiceDeployments
         await StartAsync();
         await Clock.SettleAsync();
         await first.StopAsync();
-        await DeployServiceAsync(tasks => RegisterTransfer(tasks, "ann", "bob"), ReleaseDefaults.V0_11);
+        await DeployServiceAsync(tasks => RegisterTransfer(tasks, "ann", "bob"), BeginsWith.Today);
 
         await Client.RaiseEventAsync("a", Approved, true);
 
@@ -124,7 +124,7 @@ public sealed class MeaningTests : ServiceDeployments
         await DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
         {
             await context.UpdateAsync<Shelf>("tea", _ => [new Filled(1)]);
-            await context.CommitAsync(new AtomicCommit().Append("shelves", "tea", expectedVersion: 1, new Filled(2)));
+            await context.CommitAsync(new AtomicCommit().AppendUnchecked("shelves", "tea", expectedVersion: 1, new Filled(2)));
         }));
         var trace = new ActivityContext(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom(), decision);
 

@@ -26,21 +26,21 @@ public sealed class RecordingTests
         ["canceled"] = CleanUpAsync,
         ["compensated"] = CompensateAsync,
         ["decisions"] = DecideAsync,
-        ["last"] = context => context.CommitLastAsync(new AtomicCommit().Put("last", "1"), "pay"),
-        ["last-refused"] = context => context.CommitLastAsync(new AtomicCommit().IfExists("order").Put("last", "2")),
+        ["last"] = context => context.CommitAsync("pay", new AtomicCommit().Put("last", "1")),
+        ["last-refused"] = context => context.CommitAsync(new AtomicCommit().IfExists("order").Put("last", "2")),
         ["late"] = RetryTooLateAsync,
     };
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9, false)]
-    [InlineData(ReleaseDefaults.V0_10, false)]
-    [InlineData(ReleaseDefaults.V0_10, true)]
-    public async Task A_node_receives_what_was_recorded(ReleaseDefaults defaults, bool copiesMessages)
+    [InlineData(BeginsWith.Defaults0, false)]
+    [InlineData(BeginsWith.Defaults10, false)]
+    [InlineData(BeginsWith.Defaults10, true)]
+    public async Task A_node_receives_what_was_recorded(BeginsWith defaults, bool copiesMessages)
     {
         var recorder = new WireRecorder();
         await using var host = await ActorClusterTestHost.StartAsync(services => (copiesMessages ? services.CopyMessages() : services)
             .AddBelowWorker(recorder)
-            .AddActorClusterService("shop", defaults)
+            .AddService("shop", defaults)
             .AddEventHeaders((_, headers) => headers["user"] = headers["site"] = "worker", passOn: "user")
             .AddWorkflows(Register)
             .AddOrdinaryOutcome<IOException>()
@@ -60,7 +60,7 @@ public sealed class RecordingTests
         // After a deliberate change, copy this file from the build's output over the recording.
         await File.WriteAllLinesAsync(Path.Combine(AppContext.BaseDirectory, $"recording.{defaults}.txt"), recorder.Lines);
         var recorded = await File.ReadAllLinesAsync(Path.Combine(AppContext.BaseDirectory, "recording.txt"));
-        var ownTag = defaults == ReleaseDefaults.V0_9 ? "" : RecordedDefaults;
+        var ownTag = defaults == BeginsWith.Defaults0 ? "" : RecordedDefaults;
         Assert.Equal(recorded.Select(line => line.Replace(RecordedDefaults, ownTag, StringComparison.Ordinal)), recorder.Lines);
     }
 
@@ -150,8 +150,7 @@ public sealed class RecordingTests
             commit.Put("filled", "1");
         }));
         var loaded = new LoadedStream<Shelf>("shelves", "tea", 3, new(6));
-        await FailureOfAsync(() => context.CommitAsync(new AtomicCommit().Append(loaded, new Filled(0))));
-        await context.CommitAsync(new AtomicCommit().Append(loaded, new Filled(4)));
+        await context.CommitAsync(new AtomicCommit().AppendUnchecked(loaded, new Filled(4)));
     }
 
     private sealed class Tally : TaskEntity<int>

@@ -16,29 +16,9 @@ public sealed class RegistrationTests : ServiceDeployments
     [InlineData("adds nothing")]
     [InlineData("throws")]
     [InlineData("throws as at a duplicate")]
-    public async Task A_registration_that_runs_only_once_still_works_without_the_new_defaults(string secondRun)
+    public async Task A_registration_of_versions_that_runs_only_once_fails_the_start(string secondRun)
     {
-        await DeployServiceAsync(OneTimeRegistration(secondRun), ReleaseDefaults.V0_9);
-
-        foreach (var version in new[] { "1.0", "2.0" })
-        {
-            await Client.ScheduleNewOrchestrationInstanceAsync("flow", 7, new StartOrchestrationOptions(version) { Version = version });
-            Assert.Equal($"{version} 7", (await EndAsync(version)).ReadOutputAs<string>());
-            Assert.NotNull(await Cluster.Keys.GetAsync(version));
-        }
-
-        await Client.ScheduleNewOrchestrationInstanceAsync("flow", 0, new StartOrchestrationOptions("a") { Version = "2.0" });
-        await Clock.SettleAsync();
-        await CancelAsync();
-
-        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "1.0, 2.0, 2.0, undo"), ((await EndAsync()).RuntimeStatus, Steps));
-        Assert.Single(Log.Lines, line => line.Contains(Advice));
-    }
-
-    [Fact]
-    public async Task With_the_new_defaults_such_a_registration_fails_the_start()
-    {
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => DeployServiceAsync(OneTimeRegistration("adds nothing")));
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => DeployServiceAsync(OneTimeRegistration(secondRun)));
 
         Assert.Contains(Advice, failure.Message);
     }

@@ -26,12 +26,12 @@ public sealed class RenameCheckTests : Deployments
     public async Task A_running_instance_waits_for_code_that_reads_its_input()
     {
         await StartBeforeRenameAsync(Flow<Bill>);
-        var renamed = await DeployAsync(Flow<RenamedBill>, worker => worker.UseRenameCheck());
+        var renamed = await DeployAsync(Flow<RenamedBill>);
         await Client.RaiseEventAsync("a", "go", true);
         await AwaitItemAsync("the turn is blocked", item => item.IsBlocked);
         await renamed.StopAsync();
 
-        await DeployAsync(Flow<AliasedBill>, worker => worker.UseRenameCheck());
+        await DeployAsync(Flow<AliasedBill>);
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
         Assert.Equal("reserve, charge 300", Steps);
@@ -41,12 +41,12 @@ public sealed class RenameCheckTests : Deployments
     public async Task A_canceled_instance_waits_for_code_that_reads_its_input_and_then_compensates()
     {
         await StartBeforeRenameAsync(Refunding<Bill>);
-        var renamed = await DeployAsync(Refunding<RenamedBill>, worker => worker.UseRenameCheck());
+        var renamed = await DeployAsync(Refunding<RenamedBill>);
         await CancelAsync();
         await AwaitItemAsync("the turn is blocked", item => item.IsBlocked);
         await renamed.StopAsync();
 
-        await DeployAsync(Refunding<AliasedBill>, worker => worker.UseRenameCheck());
+        await DeployAsync(Refunding<AliasedBill>);
 
         await EndAsync();
         Assert.Equal("reserve, refund 300", Steps);
@@ -55,30 +55,30 @@ public sealed class RenameCheckTests : Deployments
     [Fact]
     public async Task An_entity_fails_its_operation_and_keeps_its_state()
     {
-        var first = await DeployAsync(Paying<Bill>, worker => worker.UseRenameCheck());
+        var first = await DeployAsync(Paying<Bill>);
         await Client.Entities.SignalEntityAsync(TillId, nameof(Till<>.Set), new Bill(300));
         await Eventually.HoldsAsync("the till has its state", async () => await Client.Entities.GetEntityAsync(TillId) is not null);
         await first.StopAsync();
-        var renamed = await DeployAsync(Paying<RenamedBill>, worker => worker.UseRenameCheck());
+        var renamed = await DeployAsync(Paying<RenamedBill>);
 
         var failure = (await EndAsync(await StartAsync("a"))).FailureDetails?.ErrorMessage;
 
         Assert.Contains("RenamedBill.Amount", failure, StringComparison.Ordinal);
         await renamed.StopAsync();
-        await DeployAsync(Paying<AliasedBill>, worker => worker.UseRenameCheck());
+        await DeployAsync(Paying<AliasedBill>);
         Assert.Equal(300, (await EndAsync(await StartAsync("b"))).ReadOutputAs<int>());
     }
 
     [Fact]
     public async Task An_instance_that_has_taken_no_step_fails_with_both_names_and_can_be_rewound()
     {
-        var renamed = await DeployAsync(Flow<RenamedBill>, worker => worker.UseRenameCheck());
+        var renamed = await DeployAsync(Flow<RenamedBill>);
         await StartWithBillAsync();
         var failure = (await EndAsync()).FailureDetails?.ErrorMessage;
         Assert.Contains("RenamedBill.Amount is missing, and no member takes \"total\"", failure, StringComparison.OrdinalIgnoreCase);
         await renamed.StopAsync();
 
-        await DeployAsync(Flow<AliasedBill>, worker => worker.UseRenameCheck());
+        await DeployAsync(Flow<AliasedBill>);
         await Client.RewindInstanceAsync("a", "fixed");
         await Client.RaiseEventAsync("a", "go", true);
 
@@ -91,8 +91,7 @@ public sealed class RenameCheckTests : Deployments
     {
         await DeployAsync(
             tasks => tasks.AddOrchestratorFunc("flow", context => context.CallActivityAsync("charge", new Bill(300)))
-                .AddActivityFunc<RenamedBill>("charge", (_, bill) => Done.Enqueue($"charge {bill.Amount}")),
-            worker => worker.UseRenameCheck());
+                .AddActivityFunc<RenamedBill>("charge", (_, bill) => Done.Enqueue($"charge {bill.Amount}")));
 
         await StartAsync();
 
@@ -100,33 +99,19 @@ public sealed class RenameCheckTests : Deployments
         Assert.Empty(Done);
     }
 
-    [Fact]
-    public async Task Without_the_check_a_renamed_member_has_its_default()
-    {
-        await StartBeforeRenameAsync(Flow<Bill>);
-        await DeployAsync(Flow<RenamedBill>);
-
-        await Client.RaiseEventAsync("a", "go", true);
-
-        await EndAsync();
-        Assert.Equal("reserve, charge 0", Steps);
-    }
-
     /// <summary>Both instances have the same input, and the next worker gets their turns together.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_the_instances_that_began_with_the_new_defaults_are_checked(bool hostKeepsThem)
+    [Fact]
+    public async Task An_instance_that_began_without_the_check_is_not_checked()
     {
-        await StartBeforeRenameAsync(Flow<Bill>);
-        var named = await DeployAsync(Flow<Bill>, WithNewDefaults);
+        await StartBeforeRenameAsync(Flow<Bill>, BeginsWith.Defaults0);
+        var named = await DeployAsync(Flow<Bill>);
         await Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(300), new StartOrchestrationOptions("b"));
         await Eventually.HoldsAsync("the second instance has begun", () => Steps == "reserve, reserve");
         await named.StopAsync();
         await Client.RaiseEventAsync("a", "go", true);
         await Client.RaiseEventAsync("b", "go", true);
 
-        await DeployAsync(Flow<RenamedBill>, hostKeepsThem ? WithNewDefaults : null);
+        await DeployAsync(Flow<RenamedBill>);
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync("a")).RuntimeStatus);
         await AwaitItemAsync("the turn is blocked", item => item.IsBlocked, "b");
@@ -136,11 +121,11 @@ public sealed class RenameCheckTests : Deployments
     [Fact]
     public async Task An_activity_has_the_defaults_of_its_instance()
     {
-        var earlier = await DeployAsync(Charging);
+        var earlier = await DeployAsync(Charging, worker => worker.Services.AddService("shop", BeginsWith.Defaults0));
         await StartAsync("a");
         await Eventually.HoldsAsync("the first step has run", () => Steps == "reserve");
         await earlier.StopAsync();
-        await DeployAsync(Charging, WithNewDefaults);
+        await DeployAsync(Charging);
         await StartAsync("b");
 
         await Client.RaiseEventAsync("a", "go", true);
@@ -159,35 +144,15 @@ public sealed class RenameCheckTests : Deployments
     }
 
     [Fact]
-    public async Task The_new_defaults_skip_the_check_under_a_converter_of_the_application()
+    public async Task The_check_is_skipped_under_a_converter_of_the_application()
     {
-        await DeployAsync(Flow<RenamedBill>, worker =>
-        {
-            WithNewDefaults(worker);
-            worker.Services.AddSingleton<DataConverter>(new JsonDataConverter());
-        });
+        await DeployAsync(Flow<RenamedBill>, worker => worker.Services.AddSingleton<DataConverter>(new JsonDataConverter()));
         await StartWithBillAsync();
 
         await Client.RaiseEventAsync("a", "go", true);
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
     }
-
-    [Fact]
-    public async Task A_host_with_its_own_converter_does_not_start()
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(Cluster).AddSingleton<DataConverter>(new JsonDataConverter());
-        builder.Services.AddWorkflows(Flow<Bill>).UseRenameCheck();
-        using var host = builder.Build();
-
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
-
-        Assert.Contains("UseRenameCheck", refusal.Message, StringComparison.Ordinal);
-    }
-
-    private static void WithNewDefaults(IDurableTaskWorkerBuilder worker) =>
-        worker.Services.AddActorClusterService("bills", ReleaseDefaults.V0_10);
 
     private static void Flow<TBill>(DurableTaskRegistry tasks)
         where TBill : IBill => tasks.AddOrchestratorFunc<TBill>("flow", async (context, bill) =>
@@ -212,9 +177,9 @@ public sealed class RenameCheckTests : Deployments
     private Task<string> StartWithBillAsync() =>
         Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(300), new StartOrchestrationOptions("a"));
 
-    private async Task StartBeforeRenameAsync(Action<DurableTaskRegistry> flow)
+    private async Task StartBeforeRenameAsync(Action<DurableTaskRegistry> flow, BeginsWith defaults = BeginsWith.Today)
     {
-        var first = await DeployAsync(flow, worker => worker.UseRenameCheck());
+        var first = await DeployAsync(flow, worker => worker.Services.AddService("shop", defaults));
         await StartWithBillAsync();
         await Clock.SettleAsync();
         await Eventually.HoldsAsync("the first step has run", () => Steps == "reserve");

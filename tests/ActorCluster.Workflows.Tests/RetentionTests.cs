@@ -15,11 +15,12 @@ public sealed class RetentionTests
     public async Task A_year_of_orders_leaves_the_last_thirty_days_and_the_failed_one()
     {
         await using var host = await ActorClusterTestHost.StartAsync(services => services
-            .AddActorClusterService("orders", ReleaseDefaults.V0_10, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30))
+            .AddActorClusterService("orders", service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30))
             .CopyMessages()
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc<int>("Payment", (_, day) =>
                 day == 0 ? throw new IOException("the bank is closed") : Task.CompletedTask)));
         var client = host.Services.GetRequiredService<DurableTaskClient>();
+        host.Clock.AllowsFailures = true;
 
         for (var day = 0; day < 364; day += 7)
         {
@@ -35,5 +36,5 @@ public sealed class RetentionTests
     [InlineData(0)]
     [InlineData(59)]
     public void A_period_under_a_minute_is_refused(int seconds) => Assert.Throws<ArgumentOutOfRangeException>(() => new ServiceCollection()
-        .AddActorClusterService("orders", ReleaseDefaults.V0_10, each => each.KeepCompletedWorkflows = TimeSpan.FromSeconds(seconds)));
+        .AddActorClusterService("orders", each => each.KeepCompletedWorkflows = TimeSpan.FromSeconds(seconds)));
 }

@@ -1,4 +1,6 @@
 using System.Threading.Channels;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Transport;
@@ -32,7 +34,8 @@ public sealed class SameAsSdkTests
         using var plainHost = await StartAsync(services => services.AddDurableTaskWorker().AddTasks(Register)
             .UseGrpc(options => options.CallInvoker = plain).Configure(options => options.DataConverter = Values));
         using var ourHost = await StartAsync(services =>
-            services.AddSingleton(host => new ClusterChannel(host, ours, Values)).CopyMessages().AddWorkflows(Register));
+            services.AddSingleton(host => new ClusterChannel(host, ours, Values)).CopyMessages()
+                .AddSingleton(new ServiceIdentity("shop", new())).AddSingleton(new ServiceClaims(new("shop", []))).AddWorkflows(Register));
         HashSet<string> seenTags = [];
 
         foreach (var seed in Tier.Seeds(1, Tier.Pick(200, 5000)))

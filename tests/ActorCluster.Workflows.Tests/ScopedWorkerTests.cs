@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -17,6 +18,7 @@ public sealed class ScopedWorkerTests
         await using var node = await ActorClusterTestHost.StartAsync(_ => { });
         await node.Cluster.Spaces.CreateAsync("acme");
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddSingleton(node.Cluster).CopyMessages().AddWorkflows(tasks => tasks
             .AddActivityFunc<string, string?>("space", (_, _) => SpaceScope.Current)
             .AddOrchestratorFunc<string>("flow", context => context.CallActivityAsync<string>("space", "")));

@@ -18,10 +18,10 @@ public abstract class ServiceDeployments : Deployments
 
     protected Task<IHost> DeployServiceAsync(
         Action<DurableTaskRegistry> tasks,
-        ReleaseDefaults defaults = ReleaseDefaults.V0_10,
+        BeginsWith defaults = BeginsWith.Today,
         Action<IDurableTaskWorkerBuilder>? configure = null) => DeployAsync(tasks, worker =>
     {
-        worker.Services.AddActorClusterService("shop", defaults).AddSingleton<ILoggerProvider>(Log);
+        worker.Services.AddService("shop", defaults).AddSingleton<ILoggerProvider>(Log);
         configure?.Invoke(worker);
     });
 

@@ -17,9 +17,9 @@ public sealed class StateWaitTests : ServiceDeployments
     private int _looks;
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task A_wait_returns_what_it_selects_and_no_replay_looks_again(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Today)]
+    public async Task A_wait_returns_what_it_selects_and_no_replay_looks_again(BeginsWith defaults)
     {
         await DeployAsync(AwaitAndReportAsync, defaults);
         await StartAsync();
@@ -148,7 +148,7 @@ public sealed class StateWaitTests : ServiceDeployments
 
             _ = AwaitAndStepAsync(context);
             await (way == "returns at once" ? Task.CompletedTask : context.CreateTimer(Day, default));
-            await (way == "commits last" ? context.CommitLastAsync(new AtomicCommit().Put("k", "v")) : Task.CompletedTask);
+            await (way == "commits last" ? context.CommitAsync(new AtomicCommit().Put("k", "v")) : Task.CompletedTask);
             if (way == "continues")
             {
                 context.ContinueAsNew("again");
@@ -189,9 +189,9 @@ public sealed class StateWaitTests : ServiceDeployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task A_cancel_ends_a_wait_but_not_one_in_its_cleanup(ReleaseDefaults defaults)
+    [InlineData(BeginsWith.Defaults0)]
+    [InlineData(BeginsWith.Today)]
+    public async Task A_cancel_ends_a_wait_but_not_one_in_its_cleanup(BeginsWith defaults)
     {
         await DeployAsync(
             async context =>
@@ -278,7 +278,7 @@ public sealed class StateWaitTests : ServiceDeployments
                     context.WaitUntilAsync<Shelf>("tea", shelf => shelf is null ? false : throw new InvalidDataException("spoiled")));
                 return ((DecisionRefusedException)refusal).Is<InvalidDataException>() ? refusal.Message : "";
             }),
-            ReleaseDefaults.V0_11,
+            BeginsWith.Today,
             worker => worker.AddOrdinaryOutcome<InvalidDataException>());
         await StartAsync();
         await Clock.SettleAsync();
@@ -297,7 +297,7 @@ public sealed class StateWaitTests : ServiceDeployments
         await Clock.SettleAsync();
         var events = (await InfoAsync()).HistoryEvents;
 
-        await Cluster.Streams.AppendAsync("shelves", "tea", null, [new Filled(0)]);
+        await Cluster.AppendUncheckedAsync("shelves", "tea", null, [new Filled(0)]);
         await Clock.AdvanceAsync(TimeSpan.FromHours(1));
 
         await ProblemAsync(WaitProblem.Parked);
@@ -327,7 +327,7 @@ public sealed class StateWaitTests : ServiceDeployments
                 await context.CallActivityAsync("step", new string('x', 600_000));
                 return await context.WaitUntilAsync<Shelf>("tea", HasTen, Day);
             },
-            ReleaseDefaults.V0_9);
+            BeginsWith.Defaults0);
         await StartAsync();
         await Clock.SettleAsync();
 
@@ -366,7 +366,7 @@ public sealed class StateWaitTests : ServiceDeployments
         await context.CallActivityAsync("step", "full");
     }
 
-    private Task<IHost> DeployAsync<T>(Func<TaskOrchestrationContext, Task<T>> code, ReleaseDefaults defaults = ReleaseDefaults.V0_11) =>
+    private Task<IHost> DeployAsync<T>(Func<TaskOrchestrationContext, Task<T>> code, BeginsWith defaults = BeginsWith.Today) =>
         DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", code), defaults);
 
     /// <summary>Changes a shelf while no turn runs, and lets the waits look at it.</summary>

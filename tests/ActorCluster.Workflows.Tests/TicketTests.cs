@@ -22,12 +22,12 @@ public sealed class TicketTests : Deployments
     [Fact]
     public async Task A_history_that_the_SDK_fetches_gets_its_input_and_its_steps()
     {
-        var first = await DeployAsync(Register);
+        var first = await DeployAsync(Register, worker => worker.Services.AddService("shop", BeginsWith.Defaults0));
         await Client.ScheduleNewOrchestrationInstanceAsync("flow", Large, new StartOrchestrationOptions("a"));
         await Client.WaitForInstanceStartAsync("a");
         await first.StopAsync();
         var tap = new Tap();
-        await DeployAsync(Register, worker => worker.Services.AddBelowWorker(tap));
+        await DeployAsync(Register, worker => worker.Services.AddService("shop", BeginsWith.Defaults0).AddBelowWorker(tap));
 
         await Client.RaiseEventAsync("a", "go", 1);
 

@@ -14,19 +14,18 @@ public sealed class UncheckedCommitTests : Deployments
 {
     [Theory]
     [InlineData("commit")]
-    [InlineData("last commit")]
     [InlineData("activity")]
     [InlineData("child")]
     public async Task A_plain_publish_to_an_aggregate_is_refused_unless_the_instance_began_earlier(string way)
     {
-        using (var earlier = await StartServiceAsync(ReleaseDefaults.V0_9))
+        using (var earlier = await StartServiceAsync(BeginsWith.Defaults0))
         {
             await Client.ScheduleNewOrchestrationInstanceAsync("flow", way, new StartOrchestrationOptions("earlier"));
             await Client.WaitForInstanceStartAsync("earlier");
             await earlier.StopAsync();
         }
 
-        using var later = await StartServiceAsync(ReleaseDefaults.V0_10);
+        using var later = await StartServiceAsync(BeginsWith.Defaults10);
         await Client.ScheduleNewOrchestrationInstanceAsync("flow", way, new StartOrchestrationOptions("later"));
         await Task.WhenAll(Client.RaiseEventAsync("earlier", "go", true), Client.RaiseEventAsync("later", "go", true));
 
@@ -36,9 +35,9 @@ public sealed class UncheckedCommitTests : Deployments
     }
 
     [Theory]
-    [InlineData(ReleaseDefaults.V0_9, 1)]
-    [InlineData(ReleaseDefaults.V0_10, 2)]
-    public async Task Two_tenants_instances_of_one_ID_derive_different_message_IDs_with_the_new_defaults(ReleaseDefaults defaults, int ids)
+    [InlineData(BeginsWith.Defaults0, 1)]
+    [InlineData(BeginsWith.Defaults10, 2)]
+    public async Task Two_tenants_instances_of_one_ID_derive_different_message_IDs_with_the_new_defaults(BeginsWith defaults, int ids)
     {
         string[] tenants = ["fee-a", "fee-b"];
         foreach (var tenant in tenants)
@@ -61,19 +60,18 @@ public sealed class UncheckedCommitTests : Deployments
         await (way switch
         {
             "commit" => context.CommitAsync(commit),
-            "last commit" => context.CommitLastAsync(commit),
             "child" => context.CallSubOrchestratorAsync("child", context.InstanceId),
             _ => context.CallActivityAsync("publish", new Filled(1)),
         });
     }
 
-    private async Task<IHost> StartServiceAsync(ReleaseDefaults defaults, string? spaces = null)
+    private async Task<IHost> StartServiceAsync(BeginsWith defaults, string? spaces = null)
     {
         IHost host = null!;
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => Node.CreateClient());
         builder.Services.CopyMessages();
-        var worker = builder.Services.AddActorClusterService("shelves", defaults).AddAggregate<Shelf>().AddWorkflows(tasks => tasks
+        var worker = builder.Services.AddService("shelves", defaults).AddAggregate<Shelf>().AddWorkflows(tasks => tasks
             .AddOrchestratorFunc<string>("flow", PublishAsync)
             .AddOrchestratorFunc<string>("child", (context, key) => context.CommitAsync(new AtomicCommit().Publish(key, new Filled(1))))
             .AddOrchestratorFunc("fee", context => context.UpdateAsync<Shelf>("fees", _ => [new Filled(49)]))

@@ -3,6 +3,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -160,11 +161,14 @@ public sealed class WaitingForFixTests : ServiceDeployments
         Assert.Empty((await InfoAsync()).Waits);
     }
 
+    /// <summary>With the earliest defaults, a commit of release 0.11 either threw at once, or waited.</summary>
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10, "none")]
-    [InlineData(ReleaseDefaults.V0_9, ErrorCodes.NoSpace)]
-    public async Task A_commit_waits_for_room_unless_its_instance_began_earlier(ReleaseDefaults first, string refusal)
+    [InlineData(BeginsWith.Today, "none")]
+    [InlineData(BeginsWith.Defaults0, "none")]
+    [InlineData(BeginsWith.Defaults0, ErrorCodes.NoSpace)]
+    public async Task A_commit_waits_for_room_unless_its_history_has_gone_on_without_it(BeginsWith first, string refusal)
     {
+        var throwsAtOnce = refusal != "none";
         var began = await DeployServiceAsync(Register, first);
         await StartAsync();
         await Eventually.HoldsAsync("the commit is refused", async () =>
@@ -172,6 +176,7 @@ public sealed class WaitingForFixTests : ServiceDeployments
         FillableDisk.Show(Node.Replica, freeMiB: 4000);
         await began.StopAsync();
 
+        throwsAtOnce = false;
         await DeployServiceAsync(Register);
         await Client.RaiseEventAsync("a", "go", true);
         await Clock.AdvanceAsync(TimeSpan.FromMinutes(5));
@@ -187,11 +192,14 @@ public sealed class WaitingForFixTests : ServiceDeployments
                 await context.CallActivityAsync("charge");
                 try
                 {
-                    await context.CommitAsync(new AtomicCommit().PutValue("paid", 5));
+                    var commit = new AtomicCommit().PutValue("paid", 5);
+                    await (throwsAtOnce
+                        ? context.CallActivityAsync(WorkflowExtensions.CommitActivity, new CommitInput(commit))
+                        : context.CommitAsync(commit));
                 }
-                catch (ActorClusterException refused)
+                catch (Exception refused) when (refused is ActorClusterException or TaskFailedException)
                 {
-                    code = refused.Code;
+                    code = (refused as ActorClusterException)?.Code ?? ((TaskFailedException)refused).FailureDetails.ErrorType;
                     context.SetCustomStatus(code);
                 }
 

@@ -35,13 +35,22 @@ public sealed class WorkflowHost : IAsyncLifetime
 
     internal ClusterNode Node => _host.Services.GetRequiredService<ClusterNode>();
 
-    public async Task InitializeAsync() => _host = await ActorClusterTestHost.StartAsync(services => services
+    /// <summary>Tests share the host, so one's stuck or failed instance must not fail the others.</summary>
+    public async Task InitializeAsync()
+    {
+        _host = await StartHostAsync();
+        Clock.AllowsStuckWorkflows = true;
+        Clock.AllowsFailures = true;
+    }
+
+    private Task<ActorClusterTestHost> StartHostAsync() => ActorClusterTestHost.StartAsync(services => services
         .AddActorCluster(node =>
         {
             node.Json = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
             node.Hocon = "actorcluster.breakers.shaky { max-failures = 2, reset-after = 10m, max-reset-after = 10m }";
         })
         .CopyMessages()
+        .AddRefusal<DecisionTests.SoldOutException>().AddRefusal<ArgumentException>()
         .AddWorkflows(tasks => tasks
             .AddOrchestratorFunc("test", context => _code[context.InstanceId](context))
             .AddActivityFunc("hang", _ => new TaskCompletionSource().Task)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client.Consumers;
@@ -119,15 +119,16 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
 
     private string? DroppedBy(TopicFilter filter, string name)
     {
-        var dropped = definition.Methods.ExpectedTypes
+        var dropped = definition.Methods.HandledTypes
             .Where(type => filter.Types is { Count: > 0 } patterns && !patterns.Any(pattern => Fits(type, pattern))).ToList();
         return dropped.Count == 0 ? null : $"{name} ({Describe(filter)}) drops {string.Join(", ", dropped)}, which the handler takes";
     }
 
-    /// <summary>The handler's own classes come first: elsewhere in the application, the same name may belong to another enum.</summary>
+    /// <summary>The handler's own classes come first: in other events of the topic, the same name may belong to another enum.</summary>
     private TopicFilter WithEnumNumbers(TopicFilter filter)
     {
         var conditions = new EnumConditions(client?.Calls.Values ?? ValueSerializer.Default);
-        return conditions.AddNumbers(conditions.AddNumbers(filter, definition.Methods.Classes), ApplicationClasses.Loaded());
+        filter = conditions.AddNumbers(filter, definition.Methods.Classes);
+        return conditions.AddNumbers(filter, DeclaredTopic.LoadedClassesOf(definition.Topic));
     }
 }

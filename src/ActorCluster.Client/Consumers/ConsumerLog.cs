@@ -42,8 +42,6 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
     public void FilterDrops(string problem) =>
         log.LogWarning("Consumer {Group} of {Topic} may miss events: {Problem}", group, topic, problem);
 
-    public void OtherType(string doubt) => log.LogWarning("Consumer {Group} of {Topic}: {Doubt}", group, topic, doubt);
-
     public void Recovered() => log.LogInformation("Consumer {Group} of {Topic} receives events again", group, topic);
 
     public void Abandoned(int count) =>

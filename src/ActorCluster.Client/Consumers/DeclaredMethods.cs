@@ -29,8 +29,6 @@ internal sealed class DeclaredMethods : IHandlerMethods
 
     public IReadOnlyCollection<string> HandledTypes { get; }
 
-    public IReadOnlyCollection<string> ExpectedTypes => HandledTypes;
-
     /// <summary>The types of the declared classes for which the handler has no method.</summary>
     public IEnumerable<string> IgnoredTypes => (Topic?.Classes ?? []).SelectMany(each => each.StoredTypes).Except(HandledTypes);
 
@@ -41,7 +39,7 @@ internal sealed class DeclaredMethods : IHandlerMethods
     public bool PassesOver(Event received) =>
         !received.IsTombstone && Topic?.ClassOf(received.Type) is not null && _reader.TargetOf(received) is null;
 
-    public HandlerMethod? Choose(Event received, Action<string> warn)
+    public HandlerMethod? Choose(Event received)
     {
         try
         {

@@ -63,7 +63,7 @@ internal sealed class EventDispatcher(
         using var span = BeginSpan(received);
         try
         {
-            if (definition.Methods.Choose(received, log.OtherType) is { } method)
+            if (definition.Methods.Choose(received) is { } method)
             {
                 using var runner = new HandlerRunner(received, commit => RunAsync(method, commit), next, log, _pollingTime, cancellation)
                 {

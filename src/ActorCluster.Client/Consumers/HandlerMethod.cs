@@ -15,9 +15,6 @@ internal abstract record HandlerMethod
     /// <summary>The class that the events' type names; null: their data is read as <see cref="DataType"/>, whatever the type.</summary>
     public EventClass? Reader { get; init; }
 
-    /// <summary>Whether the event is no object of the application, so that no member can have been renamed.</summary>
-    public bool IsForeign { get; init; }
-
     public abstract Type DataType { get; }
 
     /// <summary>The types in its <see cref="HandlesEventTypeAttribute"/>s.</summary>
@@ -85,7 +82,7 @@ internal abstract record HandlerMethod
                     return received.DataAs<T>() ?? throw new JsonException("it is null");
                 }
 
-                return (T)(IsForeign ? Reader.ReadForeign(received) : Reader.Read(received));
+                return (T)Reader.Read(received);
             }
             catch (Exception cause) when (cause is JsonException or NotSupportedException)
             {

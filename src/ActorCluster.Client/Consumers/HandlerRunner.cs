@@ -45,8 +45,8 @@ internal sealed class HandlerRunner(
             return DecisionAttempt.Done;
         }
 
-        // An applied copy would have acknowledged the event, unless the commit has no acknowledgement.
-        return attempt.MayBeDone && !commit.IsEventErased ? attempt with { MayBeDone = false } : attempt;
+        // An applied copy would have acknowledged the event.
+        return attempt.MayBeDone ? attempt with { MayBeDone = false } : attempt;
     }
 
     /// <summary>The event is not at fault. Counting an outage as attempts would turn the whole topic into dead letters.</summary>
@@ -75,8 +75,6 @@ internal sealed class HandlerRunner(
         {
             commit.Expect(topic, key, version);
         }
-
-        commit.IsEventErased = loads.HasErasedOwnStream;
     }
 
     /// <summary>After a failure, the handler's loop sends an ordinary acknowledgement, and reports if that fails too.</summary>

@@ -9,10 +9,7 @@ internal interface IHandlerMethods
     /// <summary>The types of event that have a method by name.</summary>
     IReadOnlyCollection<string> HandledTypes { get; }
 
-    /// <summary>The same without the classes of a method that may be meant for foreign types.</summary>
-    IReadOnlyCollection<string> ExpectedTypes { get; }
-
     /// <returns>Null if the event is passed over.</returns>
     /// <exception cref="UnprocessableEventException">The event's type is unknown, and the handler does not skip other types.</exception>
-    HandlerMethod? Choose(Event received, Action<string> warn);
+    HandlerMethod? Choose(Event received);
 }

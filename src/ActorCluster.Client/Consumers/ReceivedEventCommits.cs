@@ -53,9 +53,7 @@ public static class ReceivedEventCommits
         var headers = commit.CollectHeaders(calls, received.Headers);
         var request = commit.ToRequest(calls.Values, headers);
         ids?.WriteInto(request, commit);
-
-        // The group has forgotten an erased event, and would refuse the commit with its acknowledgement.
-        request.Acknowledge = commit.IsEventErased ? null : new()
+        request.Acknowledge = new()
         {
             Topic = received.Topic,
             Group = received.Group,
@@ -65,8 +63,8 @@ public static class ReceivedEventCommits
             Delivery = received.Batch.WireOf(received.Offset).Delivery,
             NextTicket = next?.Ticket ?? 0,
         };
-        await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
-        var attempts = new Attempts(calls, commit.IsEventErased ? commit.Repetition : Repetition.Idempotent) { Call = CommitCall.Route };
+        await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {
             var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);

@@ -9,7 +9,6 @@ using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
-using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -87,7 +86,7 @@ public static class ActorClusterClientServices
         {
             var client = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
             Configure(client.Calls.State, provider);
-            if (NewDefaults.Of(provider).ComparesContracts)
+            if (provider.GetService<ServiceIdentity>() is not null)
             {
                 client.Calls.Gate.CloseUntil(cancellation => provider.GetRequiredService<ServiceContract>().RequireAsync(cancellation));
             }
@@ -103,20 +102,15 @@ public static class ActorClusterClientServices
 
     private static void Configure(ClientState state, IServiceProvider provider)
     {
-        var defaults = NewDefaults.Of(provider);
         state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
-        state.Get<DeclaredTypes>().Log = provider.GetService<ILogger<ActorClusterClient>>();
-        state.Get<DeclaredTypes>().Refuses = defaults.RefusesLossyTypedValues;
         var cache = state.Get<AggregateCache>();
         cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
         HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
-        state.Get<HandlerLoads.Rules>().RefusesOwnErasure = defaults.RefusesOwnErasure;
         state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
-        state.Get<Refusals>().AreRequired = defaults.DeclaresRefusals;
-        state.Get<UnreadStates>().AreOn = defaults.DecidesWithoutRead;
-        state.Get<DecisionFaults>().AreOn = defaults.RepeatsDecisionsInFaultMode;
-        var registered = provider.GetServices<RegisteredAggregate>().Select(each => (each.Topic, each.Class));
-        state.Get<AppendGuard>().Enable(defaults.Guards, registered);
+        foreach (var registered in provider.GetServices<RegisteredAggregate>())
+        {
+            state.Get<AppendGuard>().Register(registered.Topic, registered.Class);
+        }
     }
 
     /// <summary>Creates the client when the host starts, so that invalid settings do not wait for the first request.</summary>

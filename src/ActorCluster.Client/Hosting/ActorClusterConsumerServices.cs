@@ -5,7 +5,6 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
-using ActorCluster.Client.Legacy.Consumers;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using Microsoft.Extensions.DependencyInjection;
@@ -123,7 +122,7 @@ public static class ActorClusterConsumerServices
     {
         if (DeclaredMethods.TopicsOf(handler).Count == 0)
         {
-            return new HandlerMethods(handler) { SkipsOtherTypes = options.SkipOtherTypes };
+            return new UndeclaredMethods(handler, HandlerMethod.AllOf(handler)) { SkipsOtherTypes = options.SkipOtherTypes };
         }
 
         var methods = new DeclaredMethods(handler, topic, options.SkipOtherTypes);

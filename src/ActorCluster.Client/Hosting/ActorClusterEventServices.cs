@@ -60,8 +60,8 @@ public static class ActorClusterEventServices
     }
 
     /// <summary>
-    /// Declares an exception by which decisions say no, such as one for missing funds. <c>TryUpdateAsync</c> returns it as a value. With
-    /// the defaults of 0.11, a workflow gets only such exceptions as refusals, and waits for the fix of any other.
+    /// Declares an exception by which decisions say no, such as one for missing funds. <c>TryUpdateAsync</c> returns it as a value. A
+    /// workflow gets only such exceptions as refusals, and waits for the fix of any other.
     /// </summary>
     /// <typeparam name="TException">The exception's class, or a base class. Use one of your own, which no bug throws.</typeparam>
     /// <param name="services">The host's services.</param>

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Client.Hosting.Contracts;
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
@@ -23,10 +22,7 @@ internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLife
     {
         var registrations = services.GetServices<Registration>().ToList();
         var mistakes = registrations.SelectMany(each => each.Mistakes).ToList();
-        if (NewDefaults.Of(services).RequiresEachEvent)
-        {
-            mistakes.AddRange(services.GetServices<RegisteredAggregate>().SelectMany(each => each.DescribePassedOver()));
-        }
+        mistakes.AddRange(services.GetServices<RegisteredAggregate>().SelectMany(each => each.DescribePassedOver()));
 
         // A mock does not tell its JSON options, whose converters may read any class.
         if (HostCluster.In(services)?.Client is { } client)

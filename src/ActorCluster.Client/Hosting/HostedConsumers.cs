@@ -21,6 +21,7 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
     {
         var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("AddConsumer needs a cluster: call AddActorCluster() or AddActorClusterClient()");
+        ServiceIdentity.Require(services, "handlers");
         _shutdown = services.GetRequiredService<ShutdownSequence>();
         var log = loggers.CreateLogger(ConsumerLog.Category);
         var own = definitions.Where(each => each.Spaces is null);
@@ -38,7 +39,7 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHostedWork, IH
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -69,7 +69,7 @@ internal sealed record StoredContract(long Version, string History)
 /// <summary>What a service's worker says of itself when it connects.</summary>
 /// <param name="Claim">Applies to all its workflows, activities and entities.</param>
 /// <param name="Instance">The ID in its instance's reports.</param>
-/// <param name="Defaults">The minor number of the release whose defaults new workflows get; 0 for those up to 0.9.</param>
+/// <param name="Defaults">Names the rules under which its new workflows begin.</param>
 /// <param name="SilenceTimeoutMs">As in <see cref="InstanceReport"/>.</param>
 internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Defaults, long SilenceTimeoutMs)
 {
@@ -105,7 +105,7 @@ internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanW
 /// <param name="Stage">running, stopping or stopped.</param>
 /// <param name="Build">The application's version.</param>
 /// <param name="Release">The version of its ActorCluster packages.</param>
-/// <param name="Defaults">The release whose defaults it has, such as 0.10.</param>
+/// <param name="Defaults">The same number as its worker's, such as 0.11. Nodes of release 0.11 require it.</param>
 /// <param name="Parts">Its background work.</param>
 /// <param name="SilenceTimeoutMs">It loses its work when it has been silent for this time; 0 for never.</param>
 /// <param name="Space">The space of its client; null for its user's default space.</param>
@@ -142,7 +142,7 @@ internal sealed record InstanceAccepted(string[] Tables, string[] Expired, Table
 /// <param name="State">working, degraded, failing, stopping, silent or gone.</param>
 /// <param name="Build">The application's version.</param>
 /// <param name="Release">The version of its ActorCluster packages.</param>
-/// <param name="Defaults">The release whose defaults it has.</param>
+/// <param name="Defaults">As in its report. The command line of release 0.11 shows it.</param>
 /// <param name="Parts">Its background work, as of its last report.</param>
 /// <param name="ReportAgeMs">The time since that report, without outages of the cluster.</param>
 internal sealed record InstanceReply(

@@ -17,7 +17,7 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
         var timing = new ScheduleBody(
             definition.Cron, definition.TimeZone, (long?)definition.Every?.TotalMilliseconds, definition.StartAt?.ToString("O"),
             definition.EndAt?.ToString("O"), Overlap: Json.WordOf(definition.Overlap), Missed: Json.WordOf(definition.Missed));
-        calls.State.Get<DeclaredTypes>().Check(definition.Target.Declared, calls.Values);
+        DeclaredTypes.Check(definition.Target.Declared, calls.Values);
         return ChangeAsync(new(HttpMethod.Put, PathOf(name), Json.Of(definition.Target.AddTo(timing, calls.Values))), cancellationToken);
     }
 

@@ -2,7 +2,6 @@ using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
@@ -32,11 +31,7 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     public string? MessageId { get; init; }
 
     /// <summary>Texts of your own.</summary>
-    public IReadOnlyDictionary<string, string>? Headers
-    {
-        get;
-        init => field = Class.Value is { } type ? ClassHeader.AddTo(value, type) : value;
-    }
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
     /// <summary>The data is not JSON. Readers find it in <see cref="Event.RawData"/>.</summary>
     public bool IsBinary { get; init; }
@@ -49,7 +44,7 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
 
     private Attached<CapturedValue> Source { get; init; }
 
-    /// <summary>The class that has named the event. Its header stays when the application sets its own.</summary>
+    /// <summary>The class that has named the event.</summary>
     private Attached<Type> Class { get; init; }
 
     /// <summary>
@@ -85,7 +80,7 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
 
     /// <summary>As <see cref="For"/>, for any class that has a name.</summary>
     internal static NewEvent OfClass(string key, object data) =>
-        Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Class = new(data.GetType()), Headers = null };
+        Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Class = new(data.GetType()) };
 
     /// <summary>
     /// Call it where the application names a topic in the argument that is the key in the overloads for declared events. Giving such an
@@ -99,7 +94,7 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
             return;
         }
 
-        if (MessageId is not null || ExpiresAfter is not null || !ReferenceEquals(Headers, ClassHeader.HeadersOf(type)))
+        if (MessageId is not null || ExpiresAfter is not null || Headers is not null)
         {
             throw new ArgumentException(
                 $"'{topic}' is the key of this {type.Name}, but the argument before a NewEvent is a topic: pass \"{declared.Name}\". "

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -92,12 +92,12 @@ internal sealed partial class TopicsClient
     /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(settings), cancellationToken);
+        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(topic, settings), cancellationToken);
 
     /// <inheritdoc />
     public Task UpdateGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(settings), cancellationToken);
+        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(topic, settings), cancellationToken);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
@@ -142,8 +142,8 @@ internal sealed partial class TopicsClient
 
     internal static string PathOf(string topic, string group) => $"{PathOf(topic)}/groups/{ApiRequest.Escape("group", group)}";
 
-    private GroupSettings WithEnumNumbers(GroupSettings settings) => settings is { Filter: { } filter }
-        ? settings with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, ApplicationClasses.Loaded()) }
+    private GroupSettings WithEnumNumbers(string topic, GroupSettings settings) => settings is { Filter: { } filter }
+        ? settings with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, DeclaredTopic.LoadedClassesOf(topic)) }
         : settings;
 
     private async Task SetAsync(HttpMethod method, string path, object settings, CancellationToken cancellationToken)

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
@@ -34,7 +34,7 @@ internal sealed partial class TopicsClient
         ArgumentNullException.ThrowIfNull(search);
         if (search.Filter is { } filter)
         {
-            search = search with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, ApplicationClasses.Loaded()) };
+            search = search with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, DeclaredTopic.LoadedClassesOf(topic)) };
         }
 
         return new ScopedSequence<EventSearchPage>(new SearchSteps(_calls, topic, search).PagesAsync(cancellationToken));

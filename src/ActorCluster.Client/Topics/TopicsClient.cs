@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;

@@ -27,10 +27,7 @@ internal static class WorkerProtocol
     /// <summary>On <c>GetWorkItems</c>: the <see cref="Messages.WorkerIdentity"/> of a named service's worker, as JSON.</summary>
     public const string ServiceHeader = "actorcluster-service";
 
-    /// <summary>
-    /// A property of a turn, and a tag of an activity: the minor number of the release whose defaults its instance began with. It is
-    /// absent for those up to 0.9.
-    /// </summary>
+    /// <summary>A property of a turn, and a tag of an activity: names the rules under which its instance began. Absent for 0.</summary>
     public const string Defaults = "actorcluster-defaults";
 
     /// <summary>On <c>GetWorkItems</c>: the worker reports when it stops, so the node need not infer that from the stream's end.</summary>

@@ -41,8 +41,5 @@ internal sealed record ProjectionSite(
     /// <summary>Null unless the projection follows further topics.</summary>
     public SharedRow? Shared { get; init; }
 
-    public required NewDefaults Defaults { get; init; }
-
-    /// <summary>Null unless the host is a named service.</summary>
-    public InstanceReporter? Instance { get; init; }
+    public required InstanceReporter Instance { get; init; }
 }

@@ -14,7 +14,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// </summary>
 internal sealed class ProjectionRunner(
     Database database, ProjectionTable table, string shownName, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
-    : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers), IAwaitedWorker
+    : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers)
 {
     /// <summary>A batch of this size suggests that more events are about to come.</summary>
     private const int BusyBatchEvents = 8;
@@ -41,8 +41,6 @@ internal sealed class ProjectionRunner(
     public ProjectionTable Table => table;
 
     public bool IsOwner { get; private set; }
-
-    public bool HasWaiters => table.Local.HasWaiters;
 
     /// <summary>Whether this runner has ever taken the projection over.</summary>
     public bool HasOwned { get; private set; }

@@ -18,10 +18,7 @@ internal sealed class ProjectionSet(
     private readonly ILogger _log = loggers.CreateLogger(Worker.TelemetryName);
     private readonly ConcurrentDictionary<string, LocalProjection> _locals = [];
 
-    public required NewDefaults Defaults { get; init; }
-
-    /// <summary>Null unless the host is a named service.</summary>
-    public InstanceReporter? Instance { get; init; }
+    public required InstanceReporter Instance { get; init; }
 
     public IReadOnlyList<ProjectionDefinition> All => all;
 
@@ -38,7 +35,6 @@ internal sealed class ProjectionSet(
         var local = _locals.GetOrAdd(name, _ => new(SkippingTime.ForPollingIn(time)));
         return definition.Open(new(name, definition.Topic, cluster, database, all, local, _log)
         {
-            Defaults = Defaults,
             Instance = Instance,
             Shared = whole == definition.Name ? null : new(whole + suffix, PartsOf(whole), part => Open(part, space)),
         });

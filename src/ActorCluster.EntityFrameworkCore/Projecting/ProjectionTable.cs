@@ -32,9 +32,7 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public SharedRow? Shared => site.Shared;
 
-    public NewDefaults Defaults => site.Defaults;
-
-    public InstanceReporter? Instance => site.Instance;
+    public InstanceReporter Instance => site.Instance;
 
     /// <summary>Null unless the builds of this table are ordered by their declared versions.</summary>
     public virtual TableVersion? CodeVersion => null;
@@ -85,7 +83,7 @@ internal abstract class ProjectionTable(ProjectionSite site)
         var own => TableMachine.AuthorOf(OwnerTag.Of(progress.Owner), own, OtherVersionsOf(progress.Identity)),
     };
 
-    public IEnumerable<TableVersion> OtherVersionsOf(Guid identity) => Instance!.OtherVersions.Where(each => each.Table == identity);
+    public IEnumerable<TableVersion> OtherVersionsOf(Guid identity) => Instance.OtherVersions.Where(each => each.Table == identity);
 
     /// <summary>Fails if the database lacks a column of the rows.</summary>
     public virtual Task RequireColumnsAsync(CancellationToken cancellation) => Task.CompletedTask;

@@ -35,7 +35,7 @@ internal sealed class TableReporter(
     private string? _refusal;
     private long? _deniedAt;
 
-    /// <summary>Null for a table of a served space, and in a host that is no named service.</summary>
+    /// <summary>Null for a table of a served space.</summary>
     public InstanceReporter? Instance { get; init; }
 
     public override CarriedTable? Carried => Status is { } status ? ReportOf(status, StateOf(status)) : null;

@@ -56,12 +56,12 @@ internal static class TransactionMarks
 
     private static long KeyOf(string mark) => TableReport.HashOf(mark) & long.MaxValue;
 
-    /// <summary>Null unless the context uses PostgreSQL in a service with the new defaults.</summary>
+    /// <summary>Null unless the context uses PostgreSQL in a named service.</summary>
     private static string? InstanceOf(DbContext db)
     {
         var host = Providers.IsPostgres(db)
             ? db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider
             : null;
-        return host?.GetService<ServiceIdentity>() is { Defaults.ExpiresSilence: true } service ? service.Instance : null;
+        return host?.GetService<ServiceIdentity>()?.Instance;
     }
 }

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.EntityFrameworkCore.Workers;
 
 /// <summary>
-/// Runs a host's workers. They start after all hosted services, such as a node or a migration. They stop after the host's last requests
-/// and handlers, which may wait for a table. Without the new defaults, the tables are <see cref="EarlyTables"/>.
+/// Runs a host's workers. They start after all hosted services, such as a node or a migration. They stop after the host's last requests and
+/// handlers, which may wait for a table.
 /// </summary>
 internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequence shutdown, IServiceProvider services)
     : IHostedLifecycleService, IHostedWork, IHealthCheck, IDisposable
@@ -16,7 +16,6 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequen
     private readonly List<Worker> _workers = [.. groups.SelectMany(group => group)];
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
-    private EarlyTables? _early;
 
     public bool IsAwaited => true;
 
@@ -46,15 +45,11 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequen
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
-        List<IAwaitedWorker> tables = NewDefaults.Of(services).StopsAfterRequests ? [] : [.. _workers.OfType<IAwaitedWorker>()];
-        var others = _workers.Where(worker => worker is not IAwaitedWorker table || !tables.Contains(table))
-            .Select(worker => Task.Run(() => RunAsync(worker), CancellationToken.None));
-        _early = new(tables);
-        _running = Task.WhenAll(others.Append(_early.RunAsync(_stop.Token)));
+        _running = Task.WhenAll(_workers.Select(worker => Task.Run(() => RunAsync(worker), CancellationToken.None)));
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _early?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task DrainAsync(CancellationToken hostTimeout)
     {
@@ -78,11 +73,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequen
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>
-    public void Dispose()
-    {
-        _stop.Cancel();
-        _early?.Dispose();
-    }
+    public void Dispose() => _stop.Cancel();
 
     /// <summary>A build that misreads events must not write their rows.</summary>
     private async Task RunAsync(Worker worker)

@@ -5,6 +5,7 @@ using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Compensation;
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Legacy.Commits;
 using ActorCluster.Workflows.Tasks;
 using Microsoft.DurableTask;
 
@@ -26,17 +27,18 @@ public static class WorkflowExtensions
     /// exactly once, and needs no message IDs. To change an aggregate, use <see cref="DecisionExtensions.UpdateAsync{T}"/>.
     /// </summary>
     /// <remarks>
-    /// With the defaults of 0.10, it outlasts a missing permission and a full disk or quota: it commits again after pauses that double from
-    /// a second to five minutes. After 100 attempts it is parked until an operator retries it, or skips it and so makes it throw.
+    /// On a worker of <c>AddWorkflows</c>, it outlasts a missing permission and a full disk or quota: it commits again after pauses that
+    /// double from a second to five minutes. After 100 attempts it is parked until an operator retries it, or skips it and so makes it
+    /// throw.
     /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
     /// <exception cref="ActorClusterException">
-    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, and <see cref="ErrorCodes.Invalid"/> if
-    /// a loaded aggregate rejects an appended event.
+    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, and <see cref="ErrorCodes.Invalid"/> if it
+    /// publishes to an aggregate's topic.
     /// </exception>
     public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit) =>
-        CommitUntilAcceptedAsync(context, CommitActivity, commit, isLast: false);
+        CommitUntilAcceptedAsync(context, CommitActivity, commit);
 
     /// <summary>
     /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, with a name that each replay compares. An instance then waits
@@ -49,28 +51,10 @@ public static class WorkflowExtensions
     public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, string name, AtomicCommit commit)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return CommitUntilAcceptedAsync(context, $"{CommitActivity}:{name}", commit, isLast: false);
+        return CommitUntilAcceptedAsync(context, $"{CommitActivity}:{name}", commit);
     }
 
-    /// <summary>
-    /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, but it outlasts a full disk or quota also without the defaults
-    /// of 0.10. Both methods leave the same steps in a history.
-    /// </summary>
-    /// <param name="context">The orchestrator's context.</param>
-    /// <param name="commit">The changes.</param>
-    /// <param name="name">A name that each replay compares; null for none.</param>
-    /// <exception cref="ActorClusterException">Nothing was changed.</exception>
-    public static async Task CommitLastAsync(this TaskOrchestrationContext context, AtomicCommit commit, string? name = null)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(commit);
-        var activity = string.IsNullOrEmpty(name) ? CommitActivity : $"{CommitActivity}:{name}";
-        await CommitUntilAcceptedAsync(context, activity, commit, isLast: true);
-    }
-
-    /// <summary>An instance keeps the defaults that it began with, so a refusal that its history has replays as it did.</summary>
-    private static async Task<CommitResult> CommitUntilAcceptedAsync(
-        TaskOrchestrationContext context, string activity, AtomicCommit commit, bool isLast)
+    private static async Task<CommitResult> CommitUntilAcceptedAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -78,7 +62,7 @@ public static class WorkflowExtensions
             {
                 return await CallCommitAsync(context, activity, commit);
             }
-            catch (ActorClusterException refusal) when (IsRetried(refusal.Code))
+            catch (ActorClusterException refusal) when (IsRetried(context, refusal.Code, attempt))
             {
                 if (!await CommitPauses.WaitAsync(context, attempt, refusal.Message, needsTime: true))
                 {
@@ -86,10 +70,14 @@ public static class WorkflowExtensions
                 }
             }
         }
-
-        bool IsRetried(string code) =>
-            RunningTurn.Current is { HasNewDefaults: true } ? CommitPauses.NeedsTime(code) : isLast && code == ErrorCodes.NoSpace;
     }
+
+    private static bool IsRetried(TaskOrchestrationContext context, string code, int attempt) => RunningTurn.Current switch
+    {
+        null => false,
+        { Earlier.FailsCommitsInOutages: true } turn => EarlierCommits.IsRetried(turn.Request, context, code, attempt),
+        _ => CommitPauses.NeedsTime(code),
+    };
 
     private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
     {
@@ -157,8 +145,8 @@ public static class WorkflowExtensions
     }
 
     /// <summary>
-    /// Marks steps as cleanup, such as those of a <c>catch</c> or <c>finally</c>. They run after a cancel, and no cancel interrupts them.
-    /// With the defaults of 0.10, a canceled instance takes no other steps but compensations.
+    /// Marks steps as cleanup, such as those of a <c>catch</c> or <c>finally</c>. They run after a cancel, and no cancel interrupts them. A
+    /// canceled instance takes no other steps but compensations.
     /// </summary>
     /// <remarks>The mark adds no step to a history, so you can add it while instances run. A step that fails is not repeated.</remarks>
     /// <param name="context">The orchestrator's context.</param>

@@ -3,16 +3,14 @@ using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Canceling;
 
-/// <summary>The exceptions by which a worker's code learns of a cancel. These are options of the worker.</summary>
-internal sealed class CancelExceptions
+/// <summary>The exceptions by which a worker's code learns of a cancel.</summary>
+internal static class CancelExceptions
 {
     public const string ErrorType = "Canceled";
 
     private const int NoTask = -1;
 
-    /// <summary>See <see cref="WorkflowServices.UseTaskFailedOnCancel"/>.</summary>
-    public bool FailsTasks { get; set; }
-
+    /// <summary>What a worker of the plain SDK gets.</summary>
     public static TaskFailedException FailedTask(string name) =>
         new(name, NoTask, new TaskFailureDetails(ErrorType, WorkflowCanceledException.DefaultMessage, null, null, null));
 
@@ -25,7 +23,4 @@ internal sealed class CancelExceptions
         AggregateException { InnerExceptions.Count: > 0 } all => all.InnerExceptions.All(IsCancel),
         _ => IsCancel(thrown.InnerException),
     };
-
-    public Exception Of(WaitKind kind, string name) =>
-        FailsTasks && kind == WaitKind.Task ? FailedTask(name) : new WorkflowCanceledException();
 }

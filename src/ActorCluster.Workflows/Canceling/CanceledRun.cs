@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows.Canceling;
 /// a canceled scope takes no further step.
 /// </summary>
 /// <remarks>This is orchestrator code: one thread runs it, and a task's continuations run before its completion returns.</remarks>
-internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions exceptions)
+internal class CanceledRun(TaskOrchestrationContext sdk)
 {
     public const string NoticeEvent = "actorcluster.canceling";
 
@@ -40,8 +40,6 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
 
     /// <summary>Null outside the code of a canceled instance.</summary>
     public static CanceledRun? Current => Ambient.Value;
-
-    public CancelExceptions Exceptions => exceptions;
 
     public Task Canceled => _canceled.Task;
 
@@ -82,13 +80,13 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
     public virtual Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
         var result = new TaskCompletionSource<T>();
-        var wait = new OpenWait(kind, name, result.Task, result.SetException);
+        var wait = new OpenWait(kind, result.Task, result.SetException);
         var isAdmitted = Admit(name);
         if (!isAdmitted && Canceled.IsCompleted)
         {
             if (++_refusals <= MaxRefusals)
             {
-                wait.Fail(exceptions);
+                wait.Fail();
             }
         }
         else if (!isAdmitted || (_interruptsNewWaits && !wait.IsOfCompensation))
@@ -166,7 +164,7 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
         foreach (var (number, wait) in _open.Where(each => each.Value.IsInterrupted).OrderBy(each => FailsLast(each.Value)).ToList())
         {
             _open.Remove(number);
-            wait.Fail(exceptions);
+            wait.Fail();
         }
     }
 

@@ -5,12 +5,11 @@ using Microsoft.DurableTask;
 namespace ActorCluster.Workflows.Canceling;
 
 /// <summary>
-/// A canceled run with the defaults of 0.10. Only compensations and marked cleanup take steps, and the instance never completes. Any other
-/// step is parked until an operator retries or skips it. Within a canceled scope it is refused instead, so that the compensations need not
-/// wait; the cluster then lists it as a problem.
+/// A canceled run in which only compensations and marked cleanup take steps, and the instance never completes. Any other step is parked
+/// until an operator retries or skips it. Within a canceled scope it is refused instead, so that the compensations need not wait; the
+/// cluster then lists it as a problem.
 /// </summary>
-internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExceptions exceptions, RecordedQuestions questions)
-    : CanceledRun(sdk, exceptions)
+internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, RecordedQuestions questions) : CanceledRun(sdk)
 {
     private int _stepsAfterNotice;
 
@@ -27,7 +26,7 @@ internal sealed class CleanupOnlyRun(TaskOrchestrationContext sdk, CancelExcepti
         var subject = SubjectOfQuestion();
         return base.Begin(kind, subject is null ? call : CallIfAllowedAsync, name);
 
-        async Task<T> CallIfAllowedAsync() => await AskAsync(subject, name) ? await call() : throw Exceptions.Of(kind, name);
+        async Task<T> CallIfAllowedAsync() => await AskAsync(subject, name) ? await call() : throw new WorkflowCanceledException();
     }
 
     public override void Send(string name, Action send)

@@ -18,7 +18,7 @@ internal enum WaitKind
 }
 
 /// <summary>A call of the SDK that the code of a <see cref="CanceledRun"/> may be awaiting.</summary>
-internal sealed class OpenWait(WaitKind kind, string name, Task result, Action<Exception> fail)
+internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fail)
 {
     /// <summary>Flows into the SDK's retry loop.</summary>
     private static readonly AsyncLocal<OpenWait?> Ambient = new();
@@ -63,9 +63,9 @@ internal sealed class OpenWait(WaitKind kind, string name, Task result, Action<E
 
     public void Interrupt() => _interrupted.Cancel();
 
-    public void Fail(CancelExceptions exceptions)
+    public void Fail()
     {
-        fail(exceptions.Of(kind, name));
+        fail(new WorkflowCanceledException());
         _ = result.Exception; // The code may have left this wait long ago. That must not raise UnobservedTaskException.
     }
 }

@@ -1,13 +1,13 @@
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Thrown once by each wait that is open when an orchestrator's instance is canceled. A <c>catch</c> or <c>finally</c> can then clean
-/// up with <see cref="WorkflowExtensions.CleanUpAsync"/>. With the defaults of 0.10 any other step is parked; without them it runs. Inside
-/// a canceled <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>, each further step throws it again.
+/// Thrown once by each wait that is open when an orchestrator's instance is canceled. A <c>catch</c> or <c>finally</c> can then clean up
+/// with <see cref="WorkflowExtensions.CleanUpAsync"/>. Any other step is parked. Inside a canceled
+/// <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>, each further step throws it again.
 /// </summary>
 /// <remarks>
-/// It is no <see cref="Microsoft.DurableTask.TaskFailedException"/> and no <see cref="OperationCanceledException"/>, so code that
-/// tolerates a failed step or an event's timeout does not go on. See also <see cref="WorkflowServices.UseTaskFailedOnCancel"/>.
+/// It is no <see cref="Microsoft.DurableTask.TaskFailedException"/> and no <see cref="OperationCanceledException"/>, so code that tolerates
+/// a failed step or an event's timeout does not go on.
 /// </remarks>
 public sealed class WorkflowCanceledException : Exception
 {

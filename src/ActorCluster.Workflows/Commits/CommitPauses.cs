@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows.Commits;
 internal static class CommitPauses
 {
     /// <summary>A hundred of them take about eight hours.</summary>
-    private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
+    public static Backoff Pauses { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
 
     /// <summary>Whether a refusal ends when an operator has fixed its cause.</summary>
     public static bool NeedsTime(string code) => DecisionRules.IsOutage(code);

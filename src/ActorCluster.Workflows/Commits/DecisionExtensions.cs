@@ -25,8 +25,8 @@ public static class DecisionExtensions
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
     /// <param name="decide">Gets null for a stream without events.</param>
     /// <exception cref="DecisionRefusedException">
-    /// The decision or an <c>Apply</c> has thrown, and nothing was changed. With the defaults of 0.11, that needs a declared refusal; after
-    /// any other exception, the instance waits for a fix.
+    /// The decision or an <c>Apply</c> has thrown, and nothing was changed. That needs a declared refusal; after any other exception, the
+    /// instance waits for a fix.
     /// </exception>
     /// <exception cref="ActorClusterException">The cluster has refused the commit, and nothing was changed.</exception>
     public static Task UpdateAsync<T>(this TaskOrchestrationContext context, object id, Func<T?, IEnumerable<object>> decide)
@@ -88,7 +88,7 @@ public static class DecisionExtensions
     /// <summary>
     /// Replays compare this name. A topic outlasts a renamed class. The key is hashed, because a name is short, ignores case and is logged.
     /// </summary>
-    private static string NameOfUpdate(string topic, string key) => RunningTurn.Current is { Defaults.ComparesStreamsOfUpdates: true }
+    private static string NameOfUpdate(string topic, string key) => RunningTurn.Current is { Earlier.NamesUpdatesByTopic: false }
         ? $"update {topic} #{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 4)}"
         : $"update {topic}";
 }

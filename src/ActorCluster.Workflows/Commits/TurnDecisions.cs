@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Commands;
@@ -39,7 +40,7 @@ internal sealed class TurnDecisions(
     private readonly List<(P.ScheduleTaskAction Action, DecisionInput Input)> _steps = [.. turn.Steps.In<DecisionInput>(response)];
     private readonly List<(P.ScheduleTaskAction Action, StateWait Wait)> _looks = turn.Waits.AddLooks(response);
     private readonly ClusterCalls _calls = calls;
-    private readonly Refusals _refusals = new() { Declared = review.Refusals, AreRequired = turn.Defaults.DeclaresRefusals };
+    private readonly Refusals _refusals = new() { Declared = review.Refusals, AreRequired = !turn.Earlier.RefusesByAnyException };
     private Outcome[] _outcomes = [];
     private bool _mayWait;
     private bool _isDecided;
@@ -78,8 +79,7 @@ internal sealed class TurnDecisions(
     /// <summary>A refusal on states that never held together is not recorded. The steps decide again at once.</summary>
     protected override async Task<DecisionAttempt> DecideAsync()
     {
-        // Decisions came with release 0.10, so even an earlier instance has its guards for them.
-        AppendGuard.BeginWork(turn.Defaults.Guards == GuardLevel.Off ? GuardLevel.Registered : turn.Defaults.Guards);
+        EarlierDefaults.OfFlow = turn.Earlier.ForDecisions;
         var decisions = _steps.Select(step => DecideAsync(step.Action, step.Input));
         _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(look => LookAsync(look.Action, look.Wait)))).ConfigureAwait(false);
         return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
@@ -114,7 +114,7 @@ internal sealed class TurnDecisions(
             return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
         }
 
-        var problem = await CommitChecks.ProblemOfAsync(commit, headers, _calls, Cancellation).ConfigureAwait(false);
+        var problem = await CommitChecks.ProblemOfAsync(commit, _calls, Cancellation).ConfigureAwait(false);
         var input = "";
         string? recorded = null;
         problem ??= TryWrite(result, written =>

@@ -34,7 +34,7 @@ internal sealed class OrchestratorState
 
     /// <summary>Like the failure of an activity that the cancellation has interrupted.</summary>
     public static Exception CanceledException() =>
-        CanceledRun.Current?.Exceptions.Of(WaitKind.Task, CancelEvent) ?? CancelExceptions.FailedTask(CancelEvent);
+        CanceledRun.Current is null ? CancelExceptions.FailedTask(CancelEvent) : new WorkflowCanceledException();
 
     /// <summary>Sends two events around a task. The cluster does not end a canceled instance between them.</summary>
     public static async Task KeepRunningAsync(TaskOrchestrationContext context, Task task, string label)

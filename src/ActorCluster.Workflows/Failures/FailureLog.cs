@@ -65,8 +65,6 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
-    public void RunsAsPlainSdk(string advice) => LogPlainSdk(_log, advice);
-
     public void SignalLost(RunningTurn turn, string signal)
     {
         if (CountIfDue("signal", NameOf(turn)) is not null)
@@ -129,11 +127,6 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         "Workflow instance {InstanceId} of {Workflow} has completed without ever waiting for its signal '{Signal}'. "
         + "If a deployment has renamed that signal, running instances still need its old name")]
     private static partial void LogSignalLost(ILogger logger, string instanceId, string workflow, string signal);
-
-    [LoggerMessage(
-        LogLevel.Warning,
-        "Workflows run as on a worker of the plain SDK: without decisions, checks of commits, heartbeats and interrupted waits. {Advice}")]
-    private static partial void LogPlainSdk(ILogger logger, string advice);
 
     private sealed class Repeats
     {

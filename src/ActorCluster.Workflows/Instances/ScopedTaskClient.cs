@@ -95,7 +95,7 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
     {
         if (Options.DataConverter is IOwnConverter { Serializer: { } serializer })
         {
-            services.GetRequiredService<DeclaredTypes>().Check(value, serializer);
+            DeclaredTypes.Check(value, serializer);
         }
     }
 

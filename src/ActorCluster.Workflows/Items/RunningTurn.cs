@@ -22,7 +22,7 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
 
     public static new RunningTurn? Current => HeldItem.Current as RunningTurn;
 
-    /// <summary>It has no past events if the SDK fetches them, which it never does after a cancel or with the new defaults.</summary>
+    /// <summary>It has no past events if the SDK fetches them, which it does only for an instance with unwatched code.</summary>
     public P.OrchestratorRequest Request => request;
 
     public string InstanceId => request.InstanceId;
@@ -43,7 +43,7 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     /// <summary>Null until the code runs.</summary>
     public WorkerValues? Values { get; set; }
 
-    /// <summary>Null without the new defaults, and until the code runs.</summary>
+    /// <summary>Null until the code runs, and for an instance with unwatched code.</summary>
     public TurnWatch? Watch { get; set; }
 
     public ThrownByCode? Thrown { get; set; }
@@ -64,7 +64,7 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     public void KeepReceived()
     {
         var isWhole = request is { RequiresHistoryStreaming: false, NewEvents: [{ OrchestratorStarted: not null }, ..] };
-        if (Defaults.RunsTurnAfterDecisionEarly && isWhole && request.CalculateSize() <= MaxBytesOfReceived)
+        if (!Earlier.SeparatesTurnAfterDecision && isWhole && request.CalculateSize() <= MaxBytesOfReceived)
         {
             _received = request.Clone();
         }

@@ -27,7 +27,7 @@ public sealed class ExportedHistory
 
     internal IReadOnlyList<P.HistoryEvent> Events { get; }
 
-    /// <summary>See <see cref="WorkerProtocol.Defaults"/>; 0 for the releases up to 0.9.</summary>
+    /// <summary>See <see cref="WorkerProtocol.Defaults"/>.</summary>
     internal int Defaults { get; }
 
     /// <summary>Whether a rewind has removed steps that the next turn takes again.</summary>

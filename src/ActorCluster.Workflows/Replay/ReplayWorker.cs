@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
@@ -34,6 +36,10 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
         services.AddSingleton(provider => new ClusterChannel(provider, this, _renames));
         var worker = services.AddWorkflows(tasks);
         options.ConfigureWorker?.Invoke(worker);
+
+        // A worker needs a service's name, but a replay has no cluster in which to own names or to report.
+        services.TryAddSingleton(new ServiceIdentity("replay", new()));
+        services.TryAddSingleton(new ServiceClaims(new("replay", [])));
         services.TryAddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.TryAddSingleton(typeof(ILogger<>), typeof(Logger<>));
         _provider = services.BuildServiceProvider();

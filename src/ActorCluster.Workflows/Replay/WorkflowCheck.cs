@@ -100,8 +100,7 @@ internal sealed class WorkflowCheck(IServiceCollection registrations, IServicePr
         _hasCheckedStart = true;
         try
         {
-            await (NewDefaults.Of(host).RequiresServicesOfActivities ? ActivityServices.RequireAsync(host) : Task.CompletedTask)
-                .ConfigureAwait(false);
+            await ActivityServices.RequireAsync(host).ConfigureAwait(false);
         }
         catch (InvalidOperationException mistake)
         {

@@ -37,7 +37,7 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn
     /// <summary>A timer that never fires takes no action, so it keeps no instance from ending.</summary>
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken)
     {
-        if (fireAt != DateTime.MaxValue || !turn.Defaults.WaitsWithoutTimeout)
+        if (fireAt != DateTime.MaxValue || turn.Earlier.EndsInfiniteTimers)
         {
             return Inner.CreateTimer(fireAt, cancellationToken);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Items;
@@ -30,7 +31,7 @@ internal sealed class ActivityRunner(
         var request = attempt.Request;
         HeldItem.Current = attempt;
         EventHeaders.Cause = HeaderTags.Read(request.Tags);
-        AppendGuard.BeginWork(attempt.Defaults.Guards);
+        EarlierDefaults.OfFlow = attempt.Earlier;
         using var trace = ContinueTrace(request.ParentTraceContext, context.Name);
         try
         {

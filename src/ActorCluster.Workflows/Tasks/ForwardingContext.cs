@@ -31,7 +31,7 @@ internal abstract class ForwardingContext(TaskOrchestrationContext inner) : Task
     public override Task CreateTimer(TimeSpan delay, CancellationToken cancellationToken)
     {
         var isInfinite = delay == Timeout.InfiniteTimeSpan || delay == TimeSpan.MaxValue;
-        return isInfinite && RunningTurn.Current is { Defaults.WaitsWithoutTimeout: true }
+        return isInfinite && RunningTurn.Current is { Earlier.EndsInfiniteTimers: false }
             ? CreateTimer(DateTime.MaxValue, cancellationToken)
             : base.CreateTimer(delay, cancellationToken);
     }

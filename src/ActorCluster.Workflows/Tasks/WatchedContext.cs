@@ -5,7 +5,7 @@ using Microsoft.DurableTask.Entities;
 
 namespace ActorCluster.Workflows.Tasks;
 
-/// <summary>The context of an instance with the new defaults. It shows each wait to a <see cref="TurnWatch"/>.</summary>
+/// <summary>The context that the code of a workflow gets. It shows each wait to a <see cref="TurnWatch"/>.</summary>
 internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch watch, SignalReader signals) : ForwardingContext(inner)
 {
     public TurnWatch Watch => watch;

@@ -1,6 +1,4 @@
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values;
-using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Values;
@@ -26,29 +24,15 @@ internal sealed class WorkerTasks
 
     private readonly IServiceProvider _host;
     private readonly DurableTaskRegistry _own;
-    private readonly RegisteredTasks? _tasks;
+    private readonly RegisteredTasks _tasks;
 
-    /// <exception cref="InvalidOperationException">A host with the new defaults has versions that cannot be told apart.</exception>
-    public WorkerTasks(IServiceProvider host, IOptionsMonitor<DurableTaskRegistry> registries, FailureLog log)
+    /// <exception cref="InvalidOperationException">The host has versions that cannot be told apart.</exception>
+    public WorkerTasks(IServiceProvider host, IOptionsMonitor<DurableTaskRegistry> registries)
     {
         _host = host;
         _own = registries.Get(Worker);
-        _tasks = new TaskVersions(_own, host, Worker).List();
-        if (AreWrapped)
-        {
-            return;
-        }
-
-        if (NewDefaults.Of(host).RequiresRepeatableRegistration)
-        {
-            throw new InvalidOperationException(Advice);
-        }
-
-        log.RunsAsPlainSdk(Advice);
+        _tasks = new TaskVersions(_own, host, Worker).List() ?? throw new InvalidOperationException(Advice);
     }
-
-    /// <summary>False if the SDK runs the application's own registry. No runner would redeem a ticket then.</summary>
-    public bool AreWrapped => _tasks is not null;
 
     /// <summary>Makes the hosted service that the SDK has registered build its worker with <see cref="ProvideTo"/>.</summary>
     public static void AddTo(IServiceCollection services)
@@ -77,14 +61,14 @@ internal sealed class WorkerTasks
 
     /// <summary>The services from which the SDK must build a worker.</summary>
     public IServiceProvider ProvideTo(IServiceProvider services, HeldWork work) =>
-        _tasks is null ? services : new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(_tasks, work));
+        new ReplacedOptions<DurableTaskRegistry>(services, Worker, Wrap(_tasks, work));
 
     private DurableTaskRegistry Wrap(RegisteredTasks tasks, HeldWork work)
     {
         var faults = _host.GetService<FaultInjector>() is { } injector
             ? new FaultyActivities(injector, _host.GetRequiredService<ClusterChannel>().Values)
             : null;
-        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(_host, Worker, work);
+        var runs = ActivatorUtilities.CreateInstance<WorkflowRuns>(_host, work);
         var values = _host.GetRequiredService<WorkerValues>();
         var wrapped = new DurableTaskRegistry();
         foreach (var (name, version, create) in tasks.Orchestrators)

@@ -6,19 +6,16 @@ using ActorCluster.Workflows.Legacy.Canceling;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
 /// Runs the application's orchestrators under the rules of their instances. The code's calls pass through up to three contexts of ours:
 /// <code>
-/// code → WatchedContext, with the new defaults → CancelableContext, once the instance is canceled → StepContext → the SDK's context
+/// code → WatchedContext → CancelableContext, once the instance is canceled → StepContext → the SDK's context
 /// </code>
 /// </summary>
-internal sealed class WorkflowRuns(
-    string worker, HeldWork work, FailureLog log, WorkerValues values, IOptionsMonitor<CancelExceptions> exceptions, IServiceProvider host)
+internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues values, IServiceProvider host)
 {
     public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
 
@@ -35,7 +32,7 @@ internal sealed class WorkflowRuns(
             context = new CancelableContext(context, run);
         }
 
-        if (turn.HasNewDefaults)
+        if (!turn.Earlier.HasUnwatchedCode)
         {
             turn.Watch = new(() => NoteLeft(turn), new(SpaceOfHost));
             context = new WatchedContext(context, turn.Watch, new(context, values.Converter, new(turn.Request)));
@@ -72,15 +69,14 @@ internal sealed class WorkflowRuns(
 
     private string SpaceOfHost() => HostCluster.In(host)?.Client?.Calls.OwnSpace ?? SpaceScope.Default;
 
-    private CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
+    private static CanceledRun CanceledRunOf(RunningTurn turn, TaskOrchestrationContext sdk)
     {
         if (EarlierCanceledRun.StepsOf(turn.Request) is { } steps)
         {
             return new EarlierCanceledRun(sdk, steps);
         }
 
-        var thrown = exceptions.Get(worker);
-        return turn.HasNewDefaults ? new CleanupOnlyRun(sdk, thrown, new(turn.Request)) : new CanceledRun(sdk, thrown);
+        return turn.Earlier.RunsOnAfterCancel ? new CanceledRun(sdk) : new CleanupOnlyRun(sdk, new(turn.Request));
     }
 
     private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Tasks;
@@ -13,40 +12,26 @@ namespace ActorCluster.Workflows.Values;
 
 /// <summary>The converter of a worker that refuses a stored value instead of reading a renamed member as its default.</summary>
 /// <param name="values">Converts the values.</param>
-/// <param name="host">The defaults of the host; null if the check applies to all instances.</param>
 /// <param name="log">Gets each refusal.</param>
-internal sealed partial class RenameGuard(ClusterDataConverter values, NewDefaults? host, ILogger<RenameGuard> log)
-    : DataConverter, IOwnConverter
+internal sealed partial class RenameGuard(ClusterDataConverter values, ILogger<RenameGuard> log) : DataConverter, IOwnConverter
 {
     public ValueSerializer Serializer => values.Serializer;
 
-    private ClusterDataConverter Values => values;
-
     /// <summary>
-    /// An entity's values have the host's defaults. The SDK converts events outside their turn's flow, but only those of instances with
-    /// earlier defaults: the others have a <see cref="SignalReader"/>.
+    /// An entity's values are always checked. The SDK converts events outside their turn's flow, but only for unwatched code, which has no
+    /// <see cref="SignalReader"/> and no check.
     /// </summary>
-    private bool IsChecked => host is null
-        || (HeldItem.Current?.Defaults.ChecksRenames ?? (host.ChecksRenames && !OrchestrationContext.IsOrchestratorThread));
+    private static bool IsChecked =>
+        HeldItem.Current is { } item ? !item.Earlier.OverlooksRenames : !OrchestrationContext.IsOrchestratorThread;
 
-    /// <exception cref="InvalidOperationException">The application has its own converter, whose names are unknown.</exception>
-    public static void Wrap(DurableTaskWorkerOptions options, ILoggerFactory logs)
-    {
-        var own = options.DataConverter;
-        var values = (own as RenameGuard)?.Values ?? own as ClusterDataConverter
-            ?? throw new InvalidOperationException($"UseRenameCheck cannot check what {own.GetType().Name} reads: remove one of them");
-        options.DataConverter = new RenameGuard(values, host: null, logs.CreateLogger<RenameGuard>());
-    }
-
-    /// <summary>Checks the instances that have begun with the new defaults, also in a host that no longer has those.</summary>
-    public static void WrapByDefault(DurableTaskWorkerOptions options, IServiceProvider host)
+    public static void Wrap(DurableTaskWorkerOptions options, IServiceProvider host)
     {
         var log = host.GetRequiredService<ILogger<RenameGuard>>();
         if (options.DataConverter is ClusterDataConverter values)
         {
-            options.DataConverter = new RenameGuard(values, NewDefaults.Of(host), log);
+            options.DataConverter = new RenameGuard(values, log);
         }
-        else if (options.DataConverter is not RenameGuard && NewDefaults.Of(host).ChecksRenames)
+        else if (options.DataConverter is not RenameGuard)
         {
             LogSkipped(log, options.DataConverter.GetType().Name);
         }

@@ -26,8 +26,7 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public Task StartingAsync(CancellationToken cancellationToken) => ValidateAsync();
 
-    public Task ValidateAsync() =>
-        NewDefaults.Of(services).RequiresServicesOfActivities ? ActivityServices.RequireAsync(services) : Task.CompletedTask;
+    public Task ValidateAsync() => ActivityServices.RequireAsync(services);
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -37,7 +36,7 @@ internal sealed class OwnWorker(WorkReporter reporter, WorkerConnection connecti
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => shutdown.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {

@@ -24,9 +24,6 @@ namespace ActorCluster.Workflows.Worker;
 /// <param name="log">Gets the exception of the application's callback for headers.</param>
 internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, FailureLog log) : Interceptor
 {
-    /// <summary>See <see cref="WorkerTasks.AreWrapped"/>.</summary>
-    public required bool IssuesTickets { get; init; }
-
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -89,7 +86,7 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
         {
             turn.Start = start.ExecutionStarted;
             var withTicket = start.Clone();
-            withTicket.ExecutionStarted.Input = IssuesTickets ? turn.Token : turn.Start.Input;
+            withTicket.ExecutionStarted.Input = turn.Token;
             events[events.IndexOf(start)] = withTicket;
         }
     }
@@ -98,7 +95,7 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
     {
         switch (item)
         {
-            case { ActivityRequest: { } request } when IssuesTickets && work.Hold(item) is RunningActivity attempt:
+            case { ActivityRequest: { } request } when work.Hold(item) is RunningActivity attempt:
                 attempt.Request = request;
                 item.ActivityRequest = request.Clone();
                 item.ActivityRequest.Input = attempt.Token;

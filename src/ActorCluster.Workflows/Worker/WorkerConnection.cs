@@ -18,24 +18,23 @@ internal sealed partial class WorkerConnection(IServiceProvider services, ILogge
 
     private readonly TaskCompletionSource<WorkProblem?> _firstDecision = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ServiceIdentity? _service = services.GetService<ServiceIdentity>();
-    private readonly ServiceClaims? _claims = services.GetService<ServiceClaims>();
+    private readonly ServiceIdentity _service = ServiceIdentity.Require(services, "workflows");
+    private readonly ServiceClaims _claims = services.GetRequiredService<ServiceClaims>();
     private readonly Lock _gate = new();
     private volatile bool _wasAccepted;
     private WorkProblem? _failure;
     private long _failingSince;
     private long _loggedAt;
 
-    /// <summary>For the next stream; null unless the host is a named service.</summary>
-    public WorkerIdentity? Identity => _service is null
-        ? null
-        : new(_claims!.Next(isFirst: !_wasAccepted), _service.Instance, _service.Defaults.ForWorkflows, _service.SilenceTimeoutMs)
+    /// <summary>For the next stream.</summary>
+    public WorkerIdentity Identity =>
+        new(_claims.Next(isFirst: !_wasAccepted), _service.Instance, _service.Defaults.Stored, _service.SilenceTimeoutMs)
         {
             KeepCompletedMs = (long)(_service.Options.KeepCompletedWorkflows?.TotalMilliseconds ?? 0),
         };
 
     /// <summary>The SDK connects while the host still starts. A worker that takes names over waits for the other services.</summary>
-    public Task WhenAllowed => _claims is { HasTakeovers: true } ? Task.WhenAny(_asked.Task, _claims.WhenStarted) : Task.CompletedTask;
+    public Task WhenAllowed => _claims.HasTakeovers ? Task.WhenAny(_asked.Task, _claims.WhenStarted) : Task.CompletedTask;
 
     public bool WasAccepted => _wasAccepted;
 

@@ -66,11 +66,8 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             headers.Add(WorkerProtocol.BreakersHeader, breakers);
         }
 
-        if (Connection.Identity is { } identity)
-        {
-            // The default encoder writes only ASCII, as a header needs.
-            headers.Add(WorkerProtocol.ServiceHeader, JsonSerializer.Serialize(identity, JsonSerializerOptions.Web));
-        }
+        // The default encoder writes only ASCII, as a header needs.
+        headers.Add(WorkerProtocol.ServiceHeader, JsonSerializer.Serialize(Connection.Identity, JsonSerializerOptions.Web));
 
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
         var ending = work.Stopped.Token.Register(call.Dispose);

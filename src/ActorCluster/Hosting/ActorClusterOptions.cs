@@ -99,12 +99,10 @@ public sealed class ActorClusterOptions
         {
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();
-            var log = services.GetService<ILoggerFactory>()?.CreateLogger("ActorCluster.ReadModels");
             return new ProjectionClass(
                 declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))))
             {
                 Values = ValueSerializer.For(Json),
-                Warn = doubt => log?.LogWarning("Read model {Name}: {Doubt}", declaration.Name, doubt),
             }.CheckedAs(typeof(T));
         });
         return this;

@@ -18,7 +18,7 @@ public static class Registration
     }
 
     public static IServiceCollection AddBilling(this IServiceCollection services) => services.AddAccounts().AddScoped<Bank>()
-        .AddActorClusterService("billing", ReleaseDefaults.V0_11, service => service.KeepCompletedWorkflows = KeepEnded);
+        .AddActorClusterService("billing", service => service.KeepCompletedWorkflows = KeepEnded);
 
     public static IServiceCollection AddWebhooks(this IServiceCollection services) => services.AddConsumer<Bank>("webhooks");
 

@@ -4,7 +4,7 @@ using ActorCluster.Hosting;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddActorClusterClient();
-builder.Services.AddActorClusterService("greeter", ReleaseDefaults.V0_11);
+builder.Services.AddActorClusterService("greeter");
 
 var app = builder.Build();
 app.MapGet("/", () => "Open /hello/YOUR-NAME");

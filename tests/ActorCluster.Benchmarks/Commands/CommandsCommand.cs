@@ -14,7 +14,6 @@ namespace ActorCluster.Benchmarks.Commands;
 internal static class CommandsCommand
 {
     private const string Peer = "marten";
-    private const string Earlier = "instances-0.10";
 
     private static readonly StockShape[] Shapes =
     [
@@ -28,8 +27,7 @@ internal static class CommandsCommand
 
     private static readonly Option<string[]> Only = new("--only")
     {
-        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there; "
-            + $"{Earlier}: those with the defaults of that release",
+        Description = "record, class: on an embedded node; nodes: a record on three node processes; instances: three hosts there",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => ["record", "class", Peer],
     };
@@ -42,7 +40,7 @@ internal static class CommandsCommand
 
     public static Command Create()
     {
-        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Earlier, Peer);
+        Only.AcceptOnlyFromAmong("record", "class", "nodes", "instances", Peer);
         var command = new Command("commands", "Measures commands on short, long and busy streams with their rows, beside Marten")
         {
             Only, Shape, Carts, Rounds, Seconds, WarmUp,
@@ -83,13 +81,13 @@ internal static class CommandsCommand
         where TRecord : class, IStock
         where TClass : class, IStock
     {
-        if (name is "nodes" or "instances" or Earlier)
+        if (name is "nodes" or "instances")
         {
             var nodes = new OwnBroker(version: null, 3);
             started.Push(nodes);
             await nodes.StartAsync();
             return await OwnStockroom<TRecord>.StartAsync(
-                nodes.Endpoints, instances: name == "nodes" ? 1 : 3, name == Earlier ? ReleaseDefaults.V0_10 : null);
+                nodes.Endpoints, instances: name == "nodes" ? 1 : 3);
         }
 
         return await (name switch

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.Client;
+using ActorCluster.Tests.Harness;
 using JasperFx.Events;
 using Marten;
 
@@ -57,8 +58,8 @@ internal static class StreamsCommand
             await node.StartAsync();
             await MeasureAsync($"load among {count:N0}", 1, async _ =>
             {
-                var loaded = await node.Client.Streams.LoadAsync<Wallet>(Topic, $"{Random.Shared.Next(Loaded)}");
-                ArgumentOutOfRangeException.ThrowIfNotEqual(loaded.State.Balance, EventsEach);
+                var loaded = await node.Client.Streams.Of<Wallet>(Topic).LoadAsync($"{Random.Shared.Next(Loaded)}");
+                ArgumentOutOfRangeException.ThrowIfNotEqual(loaded.State!.Balance, EventsEach);
             });
             Console.WriteLine($"memory: {node.Megabytes} MB");
         }
@@ -67,7 +68,7 @@ internal static class StreamsCommand
     private static async Task UpdateAsync(ActorClusterClient client)
     {
         await FillAsync(client, 0, Updated, EventsEach);
-        await MeasureUpdatesAsync(key => client.Streams.UpdateAsync<Wallet>(Topic, key, _ => [new Credited(1)]));
+        await MeasureUpdatesAsync(key => client.Streams.Of<Wallet>(Topic).UpdateAsync(key, _ => [new Credited(1)]));
     }
 
     private static async Task UpdateInMartenAsync(string postgres)

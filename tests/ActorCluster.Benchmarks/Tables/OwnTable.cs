@@ -22,6 +22,7 @@ internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IAsyncDisposa
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-tables-");
         var builder = ApplicationHost.CreateBuilder(endpoints, folder);
+        builder.Services.AddActorClusterService("orders");
         var sqlite = $"Data Source={Path.Combine(folder.FullName, "orders.db")}";
         builder.Services.AddDbContext<OrderDb>(db => _ = postgres is null ? db.UseSqlite(sqlite) : db.UseNpgsql(postgres));
         builder.Services.AddHostedService<CreateDatabase>().AddAggregate<Order>().AddAggregateTables<OrderDb>();

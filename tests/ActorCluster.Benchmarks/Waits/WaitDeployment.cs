@@ -32,7 +32,7 @@ internal sealed class WaitDeployment : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => new ActorClusterClient(cluster.Calls()));
-        builder.Services.AddActorClusterService("waits", ReleaseDefaults.V0_11).AddAggregate<Tally>()
+        builder.Services.AddActorClusterService("waits").AddAggregate<Tally>()
             .AddWorkflows(tasks => tasks.AddOrchestrator<WaitLoad.Watch>());
         _hosts.Add(builder.Build());
         await _hosts[^1].StartAsync();

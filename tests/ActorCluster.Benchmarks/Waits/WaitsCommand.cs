@@ -37,7 +37,7 @@ internal sealed class WaitsCommand(IActorCluster cluster, DurableTaskClient work
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-waits-");
         var builder = ApplicationHost.CreateBuilder(endpoints: null, folder);
-        builder.Services.AddActorClusterService("waits", ReleaseDefaults.V0_11).AddAggregate<Tally>()
+        builder.Services.AddActorClusterService("waits").AddAggregate<Tally>()
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("wait", context =>
                 context.WaitUntilAsync<Tally>(context.InstanceId, tally => tally is not null, TimeSpan.FromDays(30))));
         using (var host = builder.Build())

@@ -23,12 +23,17 @@ public abstract class ConsumerTestBase
     protected static Task DrainedAsync(IActorCluster cluster) =>
         Eventually.HoldsAsync("the group has no lag", async () => await cluster.Topics.GetGroupAsync("t", "g") is { Lag: 0 });
 
-    protected Task<ActorClusterTestHost> StartAsync(Action<IServiceCollection>? configure = null) =>
-        ActorClusterTestHost.StartAsync(services =>
+    /// <summary>Its clock lets handlers fail.</summary>
+    protected async Task<ActorClusterTestHost> StartAsync(Action<IServiceCollection>? configure = null)
+    {
+        var host = await ActorClusterTestHost.StartAsync(services =>
         {
             services.AddSingleton(Handled).AddSingleton<ILoggerProvider>(Log);
             configure?.Invoke(services);
         });
+        host.Clock.AllowsFailures = true;
+        return host;
+    }
 
     /// <summary>Starts another host with a consumer of topic "t" in group "g", and waits until it has joined.</summary>
     protected async Task<IHost> JoinAsync<THandler>(IActorCluster cluster, Action<TopicConsumerOptions>? options = null)
@@ -36,7 +41,7 @@ public abstract class ConsumerTestBase
     {
         var host = await new HostBuilder().ConfigureServices(services => services
             .AddSingleton(cluster).AddSingleton(Handled).AddSingleton<ILoggerProvider>(Log)
-            .AddConsumer<THandler>("t", "g", options)).StartAsync();
+            .AddActorClusterService("test").AddConsumer<THandler>("t", "g", options)).StartAsync();
         var member = host.Services.GetRequiredService<HostedConsumers>().All[0].Member;
         await Eventually.HoldsAsync("the consumer has joined", async () =>
             await cluster.Topics.GetGroupAsync("t", "g") is { } group && group.Members.Any(each => each.Member == member));

@@ -173,7 +173,7 @@ public sealed class DerivedIdsTests : ConsumerTestBase
         {
             received.Commit.StartSaga("wait").StartWorkflow("pay").StartWorkflow("pay")
                 .Publish("notices", "ann", new Credited(1))
-                .Append("notices", "ann", null, new Credited(1));
+                .AppendUnchecked("notices", "ann", null, new Credited(1));
             return Task.CompletedTask;
         });
         services.AddWorkflows(tasks => tasks
@@ -181,8 +181,8 @@ public sealed class DerivedIdsTests : ConsumerTestBase
             .AddOrchestratorFunc("pay", async context =>
             {
                 await context.CallActivityAsync("step", TaskOptions.FromRetryPolicy(new(2, TimeSpan.FromSeconds(1))));
-                await context.CommitAsync(new AtomicCommit().Append("notices", "ann", null, new Debited(1)));
-                await context.CommitLastAsync(new AtomicCommit().Publish("notices", "ann", new Debited(1)));
+                await context.CommitAsync(new AtomicCommit().AppendUnchecked("notices", "ann", null, new Debited(1)));
+                await context.CommitAsync(new AtomicCommit().Publish("notices", "ann", new Debited(1)));
             }));
     });
 }

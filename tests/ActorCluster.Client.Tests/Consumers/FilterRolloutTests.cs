@@ -106,5 +106,6 @@ public sealed class FilterRolloutTests : ConsumerTestBase
         Assert.Contains("never equals 'Cheque'", (await HealthAsync(host.Services)).Description);
     }
 
+    [Topic("t")]
     private sealed record Tendered(Tender Tender);
 }

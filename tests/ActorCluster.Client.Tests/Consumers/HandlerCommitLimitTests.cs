@@ -35,8 +35,8 @@ public sealed class HandlerCommitLimitTests : ConsumerTestBase
         await root.Auth.GrantPermissionAsync("app", RolePermission.ForPrefix(PermittedAccess.Write, "+spaces/a/note/"));
         await DrainedAsync(root.InSpace("a"));
 
-        Assert.Equal(1, (await root.InSpace("a").Streams.LoadAsync<Total>("accounts", "ann")).Version);
-        Assert.Equal(0, (await root.Streams.LoadAsync<Total>("accounts", "ann")).Version);
+        Assert.Equal(1, (await root.InSpace("a").Streams.Of<Total>("accounts").LoadAsync("ann")).Version);
+        Assert.Equal(0, (await root.Streams.Of<Total>("accounts").LoadAsync("ann")).Version);
         await worker.StopAsync();
     }
 
@@ -61,7 +61,7 @@ public sealed class HandlerCommitLimitTests : ConsumerTestBase
         await cluster.Spaces.SetQuotaAsync("a", 0);
         await DrainedAsync(space);
 
-        Assert.Equal(1, (await space.Streams.LoadAsync<Total>("accounts", "ann")).Version);
+        Assert.Equal(1, (await space.Streams.Of<Total>("accounts").LoadAsync("ann")).Version);
         await worker.StopAsync();
     }
 
@@ -79,7 +79,7 @@ public sealed class HandlerCommitLimitTests : ConsumerTestBase
         await cluster.Topics.PublishAsync("t", [NewEvent.For("ann", new Debited(bytes)), NewEvent.For("ann", new Debited(5))]);
         await DrainedAsync(cluster);
 
-        Assert.Equal(5, (await cluster.Streams.LoadAsync<Total>("accounts", "ann")).State.Amount);
+        Assert.Equal(5, (await cluster.Streams.Of<Total>("accounts").LoadAsync("ann")).State!.Amount);
         var dead = await cluster.Topics.ReadAsync("t.g.dead").SingleAsync();
         Assert.Contains("bytes", dead.Headers["dead-letter-reason"]);
         await worker.StopAsync();
@@ -102,7 +102,7 @@ public sealed class HandlerCommitLimitTests : ConsumerTestBase
     private sealed class Writing(IActorCluster cluster) : ITopicHandler<Debited>
     {
         public async Task HandleAsync(TopicEvent<Debited> received, CancellationToken cancellationToken) => received.Commit
-            .Append(await cluster.Streams.LoadAsync<Total>("accounts", received.Key, cancellationToken: cancellationToken), received.Data)
+            .AppendUnchecked(await cluster.Streams.Of<Total>("accounts").LoadAsync(received.Key, cancellationToken), received.Data)
             .Put($"note/{received.Key}", new string('x', (int)received.Data.Amount));
     }
 }

@@ -18,7 +18,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
     {
         await using var host = await StartAsync(services => ScriptedHandler.Add(services, (received, _) =>
         {
-            received.Commit.Append("accounts", "ann", null, new Credited(received.Data))
+            received.Commit.AppendUnchecked("accounts", "ann", null, new Credited(received.Data))
                 .Put("last", $"{received.Delivery}")
                 .Publish("notices", "ann", new Credited(1))
                 .PublishLater("notices", "ann", new Debited(1), TimeSpan.FromHours(1))
@@ -30,7 +30,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         Assert.Single(await host.Cluster.Topics.ReadAsync("notices").ToListAsync());
         await host.Clock.AdvanceAsync(TimeSpan.FromHours(1));
 
-        Assert.Equal(5, (await host.Cluster.Streams.LoadAsync<Balance>("accounts", "ann")).State.Total);
+        Assert.Equal(5, (await host.Cluster.Streams.Of<Balance>("accounts").LoadAsync("ann")).State!.Total);
         Assert.Equal("2", $"{(await host.Cluster.Keys.GetAsync("last"))?.Value}");
         Assert.Equal(["Credited", "Debited"], await host.Cluster.Topics.ReadAsync("notices").Select(each => each.Type).ToListAsync());
         var taken = await Assert.ThrowsAsync<ActorClusterException>(
@@ -54,8 +54,8 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         await remote.Topics.PublishAsync("t", [.. Enumerable.Range(1, 12).Select(i => NewEvent.For($"k{i}", new Debited(i)))]);
         await DrainedAsync(remote);
 
-        var pool = await remote.Streams.LoadAsync<Balance>("accounts", "pool");
-        Assert.Equal((12, 78), (pool.Version, pool.State.Total));
+        var pool = await remote.Streams.Of<Balance>("accounts").LoadAsync("pool");
+        Assert.Equal((12, 78), (pool.Version, pool.State!.Total));
         await worker.StopAsync();
     }
 
@@ -95,9 +95,9 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         var repeated = await Assert.ThrowsAsync<ActorClusterException>(() => quick.Current.CommitAsync(Credit()));
 
         Assert.Equal((ErrorCodes.Conflict, ErrorCodes.Conflict), (late.Code, repeated.Code));
-        Assert.Equal(1, (await host.Cluster.Streams.LoadAsync<Balance>("accounts", "ann")).Version);
+        Assert.Equal(1, (await host.Cluster.Streams.Of<Balance>("accounts").LoadAsync("ann")).Version);
 
-        static AtomicCommit Credit() => new AtomicCommit().Append("accounts", "ann", null, new Credited(5));
+        static AtomicCommit Credit() => new AtomicCommit().AppendUnchecked("accounts", "ann", null, new Credited(5));
     }
 
     [Fact]
@@ -164,8 +164,8 @@ public sealed class HandlerCommitTests : ConsumerTestBase
 
     private sealed class Pooling(IActorCluster cluster) : ITopicHandler<Debited>
     {
-        public async Task HandleAsync(TopicEvent<Debited> received, CancellationToken cancellationToken) => received.Commit.Append(
-            await cluster.Streams.LoadAsync<Balance>("accounts", "pool", cancellationToken: cancellationToken),
+        public async Task HandleAsync(TopicEvent<Debited> received, CancellationToken cancellationToken) => received.Commit.AppendUnchecked(
+            await cluster.Streams.Of<Balance>("accounts").LoadAsync("pool", cancellationToken: cancellationToken),
             new Credited(received.Data.Amount));
     }
 }

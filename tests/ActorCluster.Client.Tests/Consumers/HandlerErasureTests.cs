@@ -14,7 +14,7 @@ public sealed class HandlerErasureTests : ConsumerTestBase
     [Fact]
     public async Task A_forgetting_joins_its_commit()
     {
-        await using var host = await RunAsync(ReleaseDefaults.V0_10, (left, _) =>
+        await using var host = await RunAsync((left, _) =>
         {
             left.Commit.Forget("t", left.Key);
             return Task.CompletedTask;
@@ -23,21 +23,13 @@ public sealed class HandlerErasureTests : ConsumerTestBase
         await AssertAppliedAsync(host.Cluster);
     }
 
-    [Fact]
-    public async Task With_the_earlier_defaults_its_commit_is_applied_after_its_erasure()
-    {
-        await using var host = await RunAsync(ReleaseDefaults.V0_9, (left, cluster) => cluster.Streams.EraseAsync("t", left.Key));
-
-        await AssertAppliedAsync(host.Cluster);
-    }
-
     [Theory]
-    [InlineData(ReleaseDefaults.V0_10, "erase")]
-    [InlineData(ReleaseDefaults.V0_9, "forget")]
-    [InlineData(ReleaseDefaults.V0_9, "commit")]
-    public async Task Any_other_way_is_refused_and_keeps_the_event(ReleaseDefaults defaults, string way)
+    [InlineData("erase")]
+    [InlineData("forget")]
+    [InlineData("commit")]
+    public async Task Any_other_way_is_refused_and_keeps_the_event(string way)
     {
-        await using var host = await RunAsync(defaults, (left, cluster) => way switch
+        await using var host = await RunAsync((left, cluster) => way switch
         {
             "erase" => cluster.Streams.EraseAsync("t", left.Key),
             "forget" => cluster.Streams.ForgetAsync("t", left.Key),
@@ -57,11 +49,11 @@ public sealed class HandlerErasureTests : ConsumerTestBase
         Assert.Single(await cluster.Topics.ReadAsync("notices").ToListAsync());
     }
 
-    private async Task<ActorClusterTestHost> RunAsync(ReleaseDefaults defaults, Script script)
+    private async Task<ActorClusterTestHost> RunAsync(Script script)
     {
         var host = await StartAsync(services =>
-            services.AddActorClusterService("people", defaults).AddSingleton(script).AddConsumer<Leaving>("g"));
-        await host.Cluster.CommitAsync(new AtomicCommit().Put("emails/ann", "claimed").Append("t", "ann", 0, new Left()));
+            services.AddActorClusterService("people").AddSingleton(script).AddConsumer<Leaving>("g"));
+        await host.Cluster.CommitAsync(new AtomicCommit().Put("emails/ann", "claimed").AppendUnchecked("t", "ann", 0, new Left()));
         return host;
     }
 

@@ -14,9 +14,9 @@ public sealed class HandlerStreamsTests : ConsumerTestBase
     private delegate Task Script(TopicEvent<SeatWanted> wish, IAggregateStore<Seat> seats);
 
     [Theory]
-    [InlineData(true, "default")]
-    [InlineData(false, "acme")]
-    public async Task Of_two_handlers_that_load_a_free_seat_one_gives_it_away(bool publishes, string space)
+    [InlineData("default")]
+    [InlineData("acme")]
+    public async Task Of_two_handlers_that_load_a_free_seat_one_gives_it_away(string space)
     {
         _space = space;
         var loads = 0;
@@ -32,7 +32,7 @@ public sealed class HandlerStreamsTests : ConsumerTestBase
             await bothLoaded.Task;
             if (seat.State is null)
             {
-                _ = publishes ? wish.Commit.Publish("1a", new SeatGiven()) : wish.Commit.Append("seats", "1a", null, new SeatGiven());
+                wish.Commit.AppendUnchecked("seats", "1a", null, new SeatGiven());
             }
         });
 
@@ -46,8 +46,8 @@ public sealed class HandlerStreamsTests : ConsumerTestBase
         await using var host = await RunAsync(["ann"], async (wish, seats) =>
         {
             await seats.LoadAsync("1a");
-            await seats.UpdateAsync("1a", _ => [new SeatGiven()]);
-            wish.Commit.Publish("1a", new SeatGiven());
+            await seats.UpdateAsync("1a", "request", _ => [new SeatGiven()]);
+            wish.Commit.AppendUnchecked("seats", "1a", null, new SeatGiven());
         });
 
         Assert.Equal(2, await GuestsAsync(host));
@@ -59,7 +59,7 @@ public sealed class HandlerStreamsTests : ConsumerTestBase
         await using var host = await RunAsync(Enumerable.Repeat("ann", 12), async (wish, seats) =>
         {
             await seats.LoadAsync("1a");
-            wish.Commit.Publish("1a", new SeatGiven());
+            wish.Commit.AppendUnchecked("seats", "1a", null, new SeatGiven());
         });
 
         using var other = host.Services.GetRequiredService<ClusterNode>().CreateClient();

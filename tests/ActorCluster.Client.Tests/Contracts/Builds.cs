@@ -15,8 +15,6 @@ internal sealed record Build(Action<IServiceCollection> Add)
 {
     public string Service { get; init; } = "shop";
 
-    public ReleaseDefaults Defaults { get; init; } = ReleaseDefaults.V0_11;
-
     public string Environment { get; init; } = Environments.Production;
 
     public Action<ActorClusterServiceOptions>? Declare { get; init; }
@@ -72,7 +70,7 @@ internal sealed class Builds(Action<IServiceCollection> connect) : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = build.Environment });
         builder.Logging.AddProvider(Log).AddFilter("Microsoft", LogLevel.None);
         connect(builder.Services);
-        build.Add(builder.Services.AddActorClusterService(build.Service, build.Defaults, build.Declare));
+        build.Add(builder.Services.AddActorClusterService(build.Service, build.Declare));
         _hosts.Add(builder.Build());
         return _hosts[^1];
     }

@@ -1,4 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.Tests.Events;
@@ -108,6 +110,9 @@ public sealed class ContractScopeTests(EventNode node) : IClassFixture<EventNode
     public async Task A_worker_asks_for_no_work_until_its_client_may_write()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+
+        // A name without a contract leaves the gate to the test.
+        builder.Services.AddSingleton(new ServiceIdentity("shop", new())).AddSingleton(new ServiceClaims(new("shop", [])));
         builder.Services.AddActorClusterClient(Connection);
         builder.Services.AddWorkflows(tasks => tasks.AddActivityFunc("charge", _ => Task.CompletedTask));
         using var host = builder.Build();

@@ -70,15 +70,13 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refused_worker_keeps_its_instance_unready_only_with_the_latest_defaults()
+    public async Task A_refused_worker_keeps_its_instance_unready()
     {
         await GrantAsync("+topics/orders");
         var build = new Build(services => services.AddWorkflows(tasks => tasks.AddActivityFunc("charge", _ => Task.CompletedTask)));
 
-        var earlier = await _builds.StartAsync(build with { Defaults = ReleaseDefaults.V0_10 });
         var latest = await _builds.StartAsync(build);
 
-        await Builds.WaitForAsync(earlier, HealthStatus.Degraded, "workflows: ");
         await Builds.WaitForAsync(latest, HealthStatus.Unhealthy, "workflows: ");
         await GrantAsync("+");
         await Builds.WaitForAsync(latest, HealthStatus.Healthy);

@@ -44,7 +44,6 @@ public sealed class ServiceContractTests(EventNode node) : IClassFixture<EventNo
     [Fact]
     public async Task Only_a_changed_build_that_has_started_is_recorded()
     {
-        await _builds.DeployAsync(Good with { Defaults = ReleaseDefaults.V0_10 });
         Assert.Equal(0, (await StoredAsync()).Version);
 
         await _builds.DeployAsync(Good);
@@ -109,21 +108,6 @@ public sealed class ServiceContractTests(EventNode node) : IClassFixture<EventNo
         await Builds.WaitForAsync(good, HealthStatus.Healthy);
         Assert.Null(await own.Keys.GetAsync("bad"));
         Assert.Null(await own.Topics.GetGroupAsync("orders", "shifted"));
-    }
-
-    [Fact]
-    public async Task A_check_with_earlier_defaults_lists_a_renamed_group_and_fails_a_renamed_service()
-    {
-        var earlier = Good with { Defaults = ReleaseDefaults.V0_10 };
-        var topics = Builds.ClusterOf(await _builds.StartAsync(earlier)).Topics;
-        await Eventually.HoldsAsync("the group exists", async () => await topics.GetGroupAsync("orders", "mail") is not null);
-
-        var (exitCode, output) = await _builds.CheckAsync(Build.Of<First.OrderPlaced>("post") with { Defaults = ReleaseDefaults.V0_10 });
-
-        Assert.True(exitCode == 0, output);
-        Assert.Matches("post of orders +note +the group is new", output);
-        Assert.Matches("mail of orders +note +the group would be left without a consumer", output);
-        Assert.Equal(1, (await _builds.CheckAsync(earlier with { Service = "store" })).ExitCode);
     }
 
     [Fact]

@@ -76,19 +76,19 @@ public sealed class EveryReaderTests : IDisposable
         var db = scope.ServiceProvider.GetRequiredService<ShapesDb>();
         var outbox = host.Services.GetRequiredService<Outbox<ShapesDb>>();
         var commit = new AtomicCommit();
-        await host.Cluster.Streams.AppendAsync("shapes", "k", 0, [new Rinsed()]);
+        await host.Cluster.AppendUncheckedAsync("shapes", "k", 0, [new Rinsed()]);
         foreach (var (written, _) in s_shapes)
         {
-            if (written is NewEvent raw)
+            var each = written is NewEvent raw ? raw with { Key = "k" } : NewEvent.For("k", written);
+            var batch = new EventBatch("shapes", [each]) { IsUnchecked = true };
+            await host.Cluster.Topics.PublishAllAsync([batch]);
+            commit.Publish(batch);
+            if (written is NewEvent)
             {
-                await host.Cluster.Topics.PublishAsync("shapes", raw with { Key = "k" });
-                commit.Publish("shapes", raw with { Key = "k" });
-                outbox.Publish(db, "shapes", raw with { Key = "k" });
+                outbox.Publish(db, "shapes", each);
             }
             else
             {
-                await host.Cluster.Topics.PublishAsync("k", written);
-                commit.Publish("k", written);
                 outbox.Publish(db, "k", written);
             }
         }

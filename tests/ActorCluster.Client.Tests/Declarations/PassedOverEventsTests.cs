@@ -16,13 +16,13 @@ public sealed class PassedOverEventsTests(StreamsHost fixture) : StreamsSuite(fi
     private interface IAccountEvent;
 
     [Fact]
-    public async Task A_declared_event_is_passed_over_and_an_unknown_name_fails_the_load()
+    public async Task An_ignored_event_is_passed_over_and_an_unknown_name_fails_the_load()
     {
         var store = Cluster.Streams.Of<Strict>();
         Assert.Null((await store.UpdateAsync(Topic, _ => [new StatementSent()])).State);
         Assert.Equal(new Strict(100, 3), (await store.UpdateAsync(Topic, _ => [new Opened(100), new StatementSent()])).State);
 
-        await Cluster.Streams.AppendAsync("statements", Topic, null, [NewEvent.Of("Withdrawn", Topic, new { amount = 70 })]);
+        await Cluster.AppendUncheckedAsync("statements", Topic, null, [NewEvent.Of("Withdrawn", Topic, new { amount = 70 })]);
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => store.LoadAsync(Topic));
         Assert.Contains("""[EventType("Withdrawn")]""", refusal.Message);
     }
@@ -35,17 +35,16 @@ public sealed class PassedOverEventsTests(StreamsHost fixture) : StreamsSuite(fi
     }
 
     [Fact]
-    public async Task The_start_names_the_passed_over_events_and_each_skipped_name_gets_one_warning()
+    public async Task The_option_to_skip_and_each_skipped_name_gets_one_warning()
     {
         var log = new AllLines();
         await using var host = await ActorClusterTestHost.StartAsync(services =>
             services.AddLogging(logging => logging.AddProvider(log).AddFilter<AllLines>("ActorCluster.Client", LogLevel.Information))
                 .AddAggregate<Strict>().AddAggregate<Skipping>());
-        Assert.Single(log.Lines, line => line.Contains("Strict passes over") && line.EndsWith(": StatementSent"));
         Assert.Single(log.Lines, line => line.StartsWith("Warning: Skipping has SkipOtherTypes"));
 
         var renamed = NewEvent.Of("Withdrawn", "k", new { amount = 70 });
-        await host.Cluster.Streams.AppendAsync("statements", "k", null, [new Opened(100), renamed, renamed, new StatementSent()]);
+        await host.Cluster.AppendUncheckedAsync("statements", "k", null, [new Opened(100), renamed, renamed, new StatementSent()]);
         await host.Cluster.Streams.Of<Skipping>().LoadAsync("k");
         Assert.Contains("'Withdrawn'", Assert.Single(log.Lines, line => line.StartsWith("Warning: Skipping skips")));
         Assert.Single(log.Lines, line => line.Contains("Skipping has SkipOtherTypes"));
@@ -57,6 +56,7 @@ public sealed class PassedOverEventsTests(StreamsHost fixture) : StreamsSuite(fi
 
     private sealed record StatementSent : IAccountEvent;
 
+    [Aggregate(Ignores = [typeof(StatementSent)])]
     private sealed record Strict(int Balance, int Version)
     {
         public static Strict Create(Opened opened) => new(opened.Amount, 0);
@@ -64,12 +64,13 @@ public sealed class PassedOverEventsTests(StreamsHost fixture) : StreamsSuite(fi
         public Strict Apply(MoneyWithdrawn withdrawn) => this with { Balance = Balance - withdrawn.Amount };
     }
 
-    [Aggregate(SkipOtherTypes = true)]
+    [Aggregate(SkipOtherTypes = true, Ignores = [typeof(IAccountEvent)])]
     private sealed record Skipping(int Balance)
     {
         public static Skipping Create(Opened opened) => new(opened.Amount);
     }
 
+    [Aggregate(Ignores = [typeof(StatementSent)])]
     private sealed record Misspelled(int Balance)
     {
         public static Misspelled Create(Opened opened) => new(opened.Amount);

@@ -53,7 +53,7 @@ public sealed class AggregateIdTests(StreamsHost fixture) : StreamsSuite(fixture
     [Fact]
     public async Task A_typed_ID_that_can_be_null_waits_for_the_application()
     {
-        await Cluster.Streams.AppendAsync("lockers", $"{_guid}", null, [new Rented(1)]);
+        await Cluster.AppendUncheckedAsync("lockers", $"{_guid}", null, [new Rented(1)]);
 
         Assert.Null((await Cluster.Streams.Of<Draft>().LoadAsync(_guid)).State!.Id);
         Assert.Null((await Cluster.Streams.Of<With<Login?>>().LoadAsync(_guid)).State!.Id);
@@ -80,7 +80,7 @@ public sealed class AggregateIdTests(StreamsHost fixture) : StreamsSuite(fixture
         async Task AssertReportedAsync<T>(string key, string advice)
             where T : class
         {
-            await Cluster.Streams.AppendAsync("lockers", key, null, [new Rented(1)]);
+            await Cluster.AppendUncheckedAsync("lockers", key, null, [new Rented(1)]);
             await Cluster.Streams.Of<T>().LoadAtAsync(key, version: 1);
             await Cluster.Streams.Of<T>().LoadAtAsync(key, version: 1);
             Assert.Single(Fixture.Warnings, line => line.Contains($"{typeof(T).Name}.Id") && line.Contains(advice));

@@ -30,9 +30,8 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
     [Fact]
     public async Task An_empty_or_erased_stream_has_no_state_and_can_begin()
     {
-        var empty = await Tabs.LoadAsync(Key);
-        Assert.Null(empty.State);
-        await Cluster.CommitAsync(new AtomicCommit().Append(empty, new TabOpened(1)));
+        Assert.Null((await Tabs.LoadAsync(Key)).State);
+        await Cluster.CommitAsync(commit => commit.UpdateAsync<Tab>(Key, _ => [new TabOpened(1)]));
         Assert.Equal(1, await Tabs.EraseAsync(Key));
 
         Assert.Null((await Tabs.LoadAsync(Key)).State);
@@ -79,7 +78,7 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
     {
         var store = Cluster.Streams.Of<Hidden>();
         await store.UpdateAsync(Key, _ => [new TabOpened(100), .. Enumerable.Repeat(new Drank(1), 9)]);
-        await Cluster.CommitAsync(new AtomicCommit().Append(await store.LoadAsync(Key), new Drank(1)));
+        await Cluster.CommitAsync(commit => commit.UpdateAsync<Hidden>(Key, _ => [new Drank(1)]));
 
         using var other = NewInstance();
         var applied = AppliedEvents.StartCounting();
@@ -109,6 +108,7 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
         Assert.Equal("", Blank.Empty.Id);
     }
 
+    [Aggregate(Ignores = [typeof(Drank)])]
     private sealed record Blank(string Id)
     {
         public static Blank Empty { get; } = new("");

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Xunit;
@@ -56,40 +55,20 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     }
 
     [Fact]
-    public async Task A_load_does_not_read_an_event_as_another_class_with_its_name()
-    {
-        await AppendAsync(new Euros.Paid(1));
-        await AppendAsync(new Cents.Paid(100));
-
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(LoadAsync<All<Euros.Paid>>);
-        Assert.Contains("two classes for events of type 'Paid': version 2", failure.Message);
-        Assert.Equal([new(1), new(100)], (await LoadAsync<All<AnyPaid>>()).State.Events);
-    }
-
-    [Fact]
-    public async Task A_class_that_has_moved_reads_its_events()
-    {
-        var headers = new Dictionary<string, string> { [ClassHeader.Name] = "Earlier.Paid, ActorCluster.Client.Tests" };
-        await AppendAsync(new NewEvent("Paid", "k", """{"amount": 1}""") { Headers = headers });
-
-        Assert.Equal([new(1)], (await LoadAsync<All<Euros.Paid>>()).State.Events);
-    }
-
-    [Fact]
     public async Task Old_events_are_upcast_in_steps_and_from_raw_JSON()
     {
         await AppendAsync(new First(100), new Second(2), new Third(3, "USD"), new NewEvent("legacy", "k", "[4]"));
         Third[] expected = [new(1, "EUR"), new(2, "EUR"), new(3, "USD"), new(4, "DEM")];
-        Assert.Equal(expected, (await LoadAsync<All<Third>>()).State.Events);
-        Assert.Equal<IPayment>(expected, (await LoadAsync<All<IPayment>>()).State.Events);
-        Assert.Equal(new(5, "EUR"), (await UpdateAsync<All<Third>>(_ => [new First(500)])).State.Events[^1]);
+        Assert.Equal(expected, (await LoadAsync<All<Third>>()).State!.Events);
+        Assert.Equal<IPayment>(expected, (await LoadAsync<All<IPayment>>()).State!.Events);
+        Assert.Equal(new(5, "EUR"), (await UpdateAsync<All<Third>>(_ => [new First(500)])).State!.Events[^1]);
     }
 
     [Fact]
     public async Task An_upcast_of_the_own_type_reads_both_shapes()
     {
         await AppendAsync(new NewEvent(nameof(Mixed), "k", """{"amount": 1}"""), new Mixed(2));
-        Assert.Equal([new(1), new(2)], (await LoadAsync<All<Mixed>>()).State.Events);
+        Assert.Equal([new(1), new(2)], (await LoadAsync<All<Mixed>>()).State!.Events);
     }
 
     [Theory]
@@ -105,8 +84,8 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
         var sent = new Rich(new(long.MaxValue), 1e-28m, DateOnly.MaxValue, TimeSpan.MinValue, new CardMeans("1"), null, 0, "a\0b😀");
         foreach (var key in new[] { "a/b c+d&e=f%2F#?", " ", "..", "Ünï😀" })
         {
-            await Cluster.Streams.AppendAsync(Topic, key, 0, [sent]);
-            Assert.Equal([sent], (await Cluster.Streams.LoadAsync<All<Rich>>(Topic, key)).State.Events);
+            await Cluster.AppendUncheckedAsync(Topic, key, 0, [sent]);
+            Assert.Equal([sent], (await Cluster.Streams.Of<All<Rich>>(Topic).LoadAsync(key)).State!.Events);
         }
     }
 

@@ -21,12 +21,12 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     public async Task Each_form_of_Apply_gets_its_events()
     {
         await AppendAsync(new CashIn(100), new CashOut(30), new BonusIn(5));
-        Assert.Equal(75, (await LoadAsync<ByInterface>()).State.Balance);
-        Assert.Equal(75, (await LoadAsync<ByObject>()).State.Balance);
-        Assert.Equal(75, (await LoadAsync<Static>()).State.Balance);
-        Assert.Equal(105, (await LoadAsync<Explicit>()).State.Balance);
-        Assert.Equal(["base", "interface", "base"], (await LoadAsync<MostSpecific>()).State.Calls);
-        Assert.Equal(74, (await UpdateAsync<ByInterface>(_ => [new CashOut(1)])).State.Balance);
+        Assert.Equal(75, (await LoadAsync<ByInterface>()).State!.Balance);
+        Assert.Equal(75, (await LoadAsync<ByObject>()).State!.Balance);
+        Assert.Equal(75, (await LoadAsync<Static>()).State!.Balance);
+        Assert.Equal(105, (await LoadAsync<Explicit>()).State!.Balance);
+        Assert.Equal(["base", "interface", "base"], (await LoadAsync<MostSpecific>()).State!.Calls);
+        Assert.Equal(74, (await UpdateAsync<ByInterface>(_ => [new CashOut(1)])).State!.Balance);
     }
 
     [Fact]
@@ -44,33 +44,33 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     public async Task A_method_named_Apply_that_the_aggregate_calls_itself_is_no_error()
     {
         await AppendAsync(new CashIn(100));
-        Assert.Equal(100, (await LoadAsync<WithHelpers>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<WithHelpers>()).State!.Balance);
     }
 
     [Fact]
     public async Task A_dynamic_dispatcher_is_not_given_the_events_that_no_other_method_takes()
     {
         await AppendAsync(new CashIn(100), new CashOut(30));
-        Assert.Equal(100, (await LoadAsync<Dispatching>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<Dispatching>()).State!.Balance);
     }
 
     [Fact]
     public async Task A_general_method_is_told_from_a_dispatcher_whatever_else_the_class_has()
     {
         await AppendAsync(new CashIn(100), new CashOut(30));
-        Assert.Equal(70, (await LoadAsync<Raising>()).State.Balance);
-        Assert.Equal(70, (await LoadAsync<RaisingWithMetadata>()).State.Balance);
-        Assert.Equal(70, (await LoadAsync<Delegating>()).State.Balance);
-        Assert.Equal(100, (await LoadAsync<Commanded<object>>()).State.Balance);
-        Assert.Equal(100, (await LoadAsync<Commanded<IMovement>>()).State.Balance);
+        Assert.Equal(70, (await LoadAsync<Raising>()).State!.Balance);
+        Assert.Equal(70, (await LoadAsync<RaisingWithMetadata>()).State!.Balance);
+        Assert.Equal(70, (await LoadAsync<Delegating>()).State!.Balance);
+        Assert.Equal(100, (await LoadAsync<Commanded<object>>()).State!.Balance);
+        Assert.Equal(100, (await LoadAsync<Commanded<IMovement>>()).State!.Balance);
     }
 
     [Fact]
     public async Task A_method_for_a_base_class_is_refused_only_if_trying_it_tells_nothing()
     {
         await AppendAsync(new GearUp(), new GearStuck());
-        Assert.Equal(1, (await LoadAsync<DispatchingGears>()).State.Gear);
-        Assert.Equal(0, (await LoadAsync<ResettingGears>()).State.Gear);
+        Assert.Equal(1, (await LoadAsync<DispatchingGears>()).State!.Gear);
+        Assert.Equal(0, (await LoadAsync<ResettingGears>()).State!.Gear);
         await AssertInvalidAsync("give it a StreamEvent parameter", LoadAsync<ReadingGears>);
     }
 
@@ -78,7 +78,7 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     public async Task An_aggregate_that_skips_other_types_may_have_helpers_that_take_one_value()
     {
         await AppendAsync(new CashIn(100), new CashOut(30));
-        Assert.Equal(100, (await LoadAsync<SkippingWithHelpers>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<SkippingWithHelpers>()).State!.Balance);
     }
 
     [Fact]
@@ -88,20 +88,18 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
         await AssertInvalidAsync(problem, () => UpdateAsync<Never<Card.Charged>>(_ => [new Fee.Charged(5)]));
         await AssertInvalidAsync(problem, () => AppendAsync(new Card.Charged(5), new Fee.Charged(5)));
         await AssertInvalidAsync(problem, LoadAsync<Never<ICharge>>);
-        var loaded = await LoadAsync<Never<Card.Charged>>();
-        await AssertInvalidAsync(problem, () => Cluster.CommitAsync(new AtomicCommit().Append(loaded, new Fee.Charged(5))));
-        Assert.Equal(0, loaded.Version);
+        Assert.Equal(0, (await LoadAsync<Never<Card.Charged>>()).Version);
     }
 
     [Fact]
     public async Task Apply_gets_the_metadata_that_is_stored_also_in_the_result_of_an_update()
     {
-        await Cluster.Streams.AppendAsync(Topic, "other", 0, [new CashIn(1)]);
+        await Cluster.AppendUncheckedAsync(Topic, "other", 0, [new CashIn(1)]);
         var headers = new Dictionary<string, string> { ["user"] = "ann" };
         var updated = await UpdateAsync<Audited>(_ => [NewEvent.Of(nameof(CashIn), "", new CashIn(1)) with { Headers = headers }]);
         var stored = await Cluster.Streams.ReadAsync(Topic, "k").SingleAsync();
-        Assert.Equal($"k 1 at offset 2 by ann, {stored.At:O}", updated.State.Last);
-        Assert.Equal(updated.State.Last, (await LoadAsync<Audited>()).State.Last);
+        Assert.Equal($"k 1 at offset 2 by ann, {stored.At:O}", updated.State!.Last);
+        Assert.Equal(updated.State!.Last, (await LoadAsync<Audited>()).State!.Last);
     }
 
     private static async Task AssertInvalidAsync(string problem, Func<Task> call) =>

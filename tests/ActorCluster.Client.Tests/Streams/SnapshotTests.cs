@@ -33,10 +33,10 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
     {
         foreach (var id in "a b c d e a".Split(' '))
         {
-            await UpdateAsync<Wallet>(wallet => wallet.Payments.Contains(id) ? [] : [new Paid(id, 10)]);
+            await UpdateAsync<Wallet>(wallet => wallet?.Payments.Contains(id) == true ? [] : [new Paid(id, 10)]);
         }
 
-        Assert.Equal(50, (await LoadAsync<Wallet>()).State.Balance);
+        Assert.Equal(50, (await LoadAsync<Wallet>()).State!.Balance);
         Assert.Contains("$.Payments", Assert.Single(Fixture.Warnings, line => line.Contains("No snapshot") && line.Contains("+Wallet")));
     }
 
@@ -46,10 +46,10 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         await AppendAsync(new Paid("a", 50), new Paid("b", 50), new Blocked());
         for (var i = 0; i < 3; i++)
         {
-            await UpdateAsync<Card>(card => card.Status == Status.Blocked ? [] : [new Paid("c", -10)]);
+            await UpdateAsync<Card>(card => card?.Status == Status.Blocked ? [] : [new Paid("c", -10)]);
         }
 
-        Assert.Equal(100, (await LoadAsync<Card>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<Card>()).State!.Balance);
         Assert.Contains("$.Status", Assert.Single(Fixture.Warnings, line => line.Contains("No snapshot") && line.Contains("+Card")));
     }
 
@@ -59,25 +59,27 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         List<DateTimeOffset> times = [];
         for (var n = 1; n <= 5; n++)
         {
-            await Cluster.Streams.UpdateAsync<Snapshotted<Lifo>>(Topic, "k", $"r{n}", _ => [new Tick(n)]);
+            await Cluster.Streams.Of<Snapshotted<Lifo>>(Topic).UpdateAsync("k", $"r{n}", _ => [new Tick(n)]);
             times.Add((await Cluster.Streams.ReadAsync(Topic, "k").LastAsync()).At);
             await Fixture.Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(1));
         }
 
         using var other = NewInstance();
         var applied = AppliedEvents.StartCounting();
-        var again = await other.Streams.UpdateAsync<Snapshotted<Lifo>>(Topic, "k", "r1", _ => throw new InvalidOperationException());
-        Assert.Equal((5, "[5,4,3,2,1]", 2), (again.Version, again.State.Part.Show(), applied.Value));
+        var again = await other.Streams.Of<Snapshotted<Lifo>>(Topic)
+            .UpdateAsync("k", "r1", IEnumerable<object> (_) => throw new InvalidOperationException());
+        Assert.Equal((5, "[5,4,3,2,1]", 2), (again.Version, again.State!.Part.Show(), applied.Value));
         for (var version = 0; version <= 5; version++)
         {
             var time = version == 0 ? times[0].AddMilliseconds(-1) : times[version - 1];
-            var byTime = await Cluster.Streams.LoadAtAsync<Snapshotted<Lifo>>(Topic, "k", time);
-            var byVersion = await Cluster.Streams.LoadAtAsync<Snapshotted<Lifo>>(Topic, "k", version);
-            Assert.Equal(Enumerable.Range(1, version).Reverse(), byTime.State.Part.Items);
-            Assert.Equal((version, version, byTime.State.Part.Show()), (byTime.Version, byVersion.Version, byVersion.State.Part.Show()));
+            var byTime = await Cluster.Streams.Of<Snapshotted<Lifo>>(Topic).LoadAtAsync("k", time);
+            var byVersion = await Cluster.Streams.Of<Snapshotted<Lifo>>(Topic).LoadAtAsync("k", version);
+            Assert.Equal(Enumerable.Range(1, version).Reverse(), byTime.State?.Part.Items ?? []);
+            Assert.Equal((version, version, byTime.State?.Part.Show()), (byTime.Version, byVersion.Version, byVersion.State?.Part.Show()));
         }
 
-        var beyond = await Assert.ThrowsAsync<ActorClusterException>(() => Cluster.Streams.LoadAtAsync<Snapshotted<Lifo>>(Topic, "k", 6));
+        var beyond = await Assert.ThrowsAsync<ActorClusterException>(
+            () => Cluster.Streams.Of<Snapshotted<Lifo>>(Topic).LoadAtAsync("k", 6));
         Assert.Equal(ErrorCodes.NotFound, beyond.Code);
     }
 
@@ -92,7 +94,7 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         var request = new ActorCluster.Client.Wire.ApiRequest(
             HttpMethod.Put, StreamPages.PathOf(Topic, "k", "/snapshot"), System.Text.Encoding.UTF8.GetBytes(body));
         await ((ActorClusterClient)Cluster).Calls.SendAsync(request, ActorCluster.Client.Wire.Repetition.Idempotent, default);
-        Assert.Equal(10, (await LoadAsync<Wallet>()).State.Balance);
+        Assert.Equal(10, (await LoadAsync<Wallet>()).State!.Balance);
     }
 
     /// <returns>Whether the last load used a snapshot.</returns>
@@ -106,22 +108,22 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         var model = new T();
         foreach (var chunk in steps.Chunk(2))
         {
-            var updated = await Cluster.Streams.UpdateAsync<Snapshotted<T>>(Topic, key, decidedOn =>
+            var updated = await Cluster.Streams.Of<Snapshotted<T>>(Topic).UpdateAsync(key, decidedOn =>
             {
-                Assert.Equal((key, typeof(T), model.Show()), (key, typeof(T), decidedOn.Part.Show()));
+                Assert.Equal((key, typeof(T), model.Show()), (key, typeof(T), (decidedOn ?? new()).Part.Show()));
                 return chunk.Select(n => new Tick(n));
             });
             Array.ForEach(chunk, model.Step);
-            Assert.Equal((key, typeof(T), model.Show()), (key, typeof(T), updated.State.Part.Show()));
+            Assert.Equal((key, typeof(T), model.Show()), (key, typeof(T), updated.State!.Part.Show()));
         }
 
-        var plain = await Cluster.Streams.LoadAsync<Plain<T>>(Topic, key);
+        var plain = await Cluster.Streams.Of<Plain<T>>(Topic).LoadAsync(key);
         var applied = AppliedEvents.StartCounting();
 
         // A load at a version folds each event once, because it keeps nothing.
         using var other = NewInstance();
-        var loaded = await other.Streams.LoadAtAsync<Snapshotted<T>>(Topic, key, plain.Version);
-        Assert.Equal((key, plain.Version, plain.State.Part.Show()), (key, loaded.Version, loaded.State.Part.Show()));
+        var loaded = await other.Streams.Of<Snapshotted<T>>(Topic).LoadAtAsync(key, plain.Version);
+        Assert.Equal((key, plain.Version, plain.State!.Part.Show()), (key, loaded.Version, loaded.State!.Part.Show()));
         return applied.Value < steps.Length;
     }
 

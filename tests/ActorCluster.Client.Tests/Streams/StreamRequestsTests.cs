@@ -7,45 +7,15 @@ namespace ActorCluster.Tests.Client.Streams;
 public sealed class StreamRequestsTests(StreamsHost fixture) : StreamsSuite(fixture)
 {
     [Fact]
-    public async Task An_update_takes_two_requests()
+    public async Task An_update_takes_two_requests_and_the_next_one_only_one()
     {
         var requests = new RecordedRequests(Fixture.Host);
         using var client = requests.NewClient();
-        await client.Streams.UpdateAsync<Shelf>(Topic, "k", _ => [new Stocked(2)]);
-        var shelf = await client.Streams.UpdateAsync<Shelf>(Topic, "k", _ => [new Stocked(3)]);
+        await client.Streams.Of<Shelf>(Topic).UpdateAsync("k", _ => [new Stocked(2)]);
+        var shelf = await client.Streams.Of<Shelf>(Topic).UpdateAsync("k", _ => [new Stocked(3)]);
 
-        Assert.Equal(5, shelf.State.Count);
-        Assert.Equal(["ReadStreams", "Publish", "ReadStreams", "Publish"], requests.Names);
-    }
-
-    [Fact]
-    public async Task A_commit_tries_its_events_without_loading_the_stream_again()
-    {
-        await AppendAsync(new Stocked(2));
-        var requests = new RecordedRequests(Fixture.Host);
-        using var client = requests.NewClient();
-        var shelf = await client.Streams.LoadAsync<Shelf>(Topic, "k");
-        shelf.State.Count = 100;
-
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => client.CommitAsync(new AtomicCommit().Append(shelf, new Stocked(-3))));
-        await client.CommitAsync(new AtomicCommit().Append(shelf, new Stocked(-2)));
-
-        Assert.Equal(["ReadStreams", "Commit"], requests.Names);
-    }
-
-    [Fact]
-    public async Task A_copy_with_another_key_or_version_is_tried_on_the_stream_that_it_names()
-    {
-        await AppendAsync(new Stocked(5));
-        var shelf = await LoadAsync<Shelf>();
-        await AppendAsync(new Stocked(-4));
-        await Cluster.Streams.AppendAsync(Topic, "other", 0, [new Stocked(1)]);
-
-        foreach (var copy in new[] { shelf with { Key = "other" }, shelf with { Version = 2 } })
-        {
-            var commit = new AtomicCommit().Append(copy, new Stocked(-2));
-            await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Cluster.CommitAsync(commit));
-        }
+        Assert.Equal(5, shelf.State!.Count);
+        Assert.Equal(["ReadStreams", "Publish", "Commit"], requests.Names);
     }
 
     [Theory]
@@ -56,7 +26,7 @@ public sealed class StreamRequestsTests(StreamsHost fixture) : StreamsSuite(fixt
     {
         var keys = Enumerable.Range(0, streams).Select(number => $"{number}").ToList();
         await Task.WhenAll(keys.Select((key, number) =>
-            Cluster.Streams.AppendAsync(Topic, key, 0, Enumerable.Repeat(new Stocked(number, new('x', bytes)), events))));
+            Cluster.AppendUncheckedAsync(Topic, key, 0, Enumerable.Repeat(new Stocked(number, new('x', bytes)), events))));
         var requests = new RecordedRequests(Fixture.Host);
         using var client = requests.NewClient();
 

@@ -38,13 +38,13 @@ public abstract class StreamsSuite(StreamsHost fixture)
     /// <summary>A client with an empty cache, as another instance of the application has.</summary>
     protected ActorClusterClient NewInstance() => fixture.Host.Services.GetRequiredService<ClusterNode>().CreateClient();
 
-    protected Task AppendAsync(params object[] events) => Cluster.Streams.AppendAsync(Topic, "k", null, events);
+    protected Task AppendAsync(params object[] events) => Cluster.AppendUncheckedAsync(Topic, "k", null, events);
 
-    protected Task<LoadedStream<T>> LoadAsync<T>()
-        where T : class, new() => Cluster.Streams.LoadAsync<T>(Topic, "k");
+    protected Task<LoadedStream<T?>> LoadAsync<T>()
+        where T : class => Cluster.Streams.Of<T>(Topic).LoadAsync("k");
 
-    protected Task<LoadedStream<T>> UpdateAsync<T>(Func<T, IEnumerable<object>> decide)
-        where T : class, new() => Cluster.Streams.UpdateAsync(Topic, "k", decide);
+    protected Task<LoadedStream<T?>> UpdateAsync<T>(Func<T?, IEnumerable<object>> decide)
+        where T : class => Cluster.Streams.Of<T>(Topic).UpdateAsync("k", decide);
 }
 
 /// <summary>Counts the calls of <c>Apply</c> outside the state, to tell whether a load has used a snapshot.</summary>

@@ -26,7 +26,7 @@ public sealed class TableLoadsTests(StreamsHost fixture) : StreamsSuite(fixture)
         List<string> keys = [.. Enumerable.Range(0, 20).Select(key => $"{key}")];
         foreach (var key in keys.Concat(keys))
         {
-            await Cluster.Streams.AppendAsync(Topic, key, null, [new Rung(1)]);
+            await Cluster.AppendUncheckedAsync(Topic, key, null, [new Rung(1)]);
         }
 
         for (var count = 0; count < 17; count++)
@@ -72,7 +72,7 @@ public sealed class TableLoadsTests(StreamsHost fixture) : StreamsSuite(fixture)
     public async Task A_stream_that_cannot_be_folded_fails_only_its_row()
     {
         await AppendAsync(NewEvent.Of("Unknown", "k", 1));
-        await Cluster.Streams.AppendAsync(Topic, "good", 0, [new Rung(1)]);
+        await Cluster.AppendUncheckedAsync(Topic, "good", 0, [new Rung(1)]);
 
         var (rows, _) = await (await BeginAsync()).LoadAsync(["k", "good"], isCached: false, CancellationToken.None);
 

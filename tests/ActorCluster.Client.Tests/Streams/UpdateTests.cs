@@ -12,7 +12,7 @@ public sealed class UpdateTests(StreamsHost fixture) : StreamsSuite(fixture)
         for (var i = 0; i < 2; i++)
         {
             var result = await UpdateAsync<Account>(_ => [new Moved(-1), Identified(-10)]);
-            Assert.Equal((3, 89), (result.Version, result.State.Balance));
+            Assert.Equal((3, 89), (result.Version, result.State!.Balance));
         }
     }
 
@@ -35,32 +35,18 @@ public sealed class UpdateTests(StreamsHost fixture) : StreamsSuite(fixture)
             Task.Run(() => AppendAsync(Identified(10), new Moved(1))).Wait();
             return [Identified(losersAmount)];
         });
-        Assert.Equal((2, 11), (result.Version, result.State.Balance));
+        Assert.Equal((2, 11), (result.Version, result.State!.Balance));
     }
 
     [Fact]
     public async Task A_repeated_request_is_not_decided_again_after_the_duplicate_window()
     {
-        await Cluster.Streams.UpdateAsync<Account>(Topic, "k", "r1", _ => [new Moved(10), new Moved(1)]);
+        await Cluster.Streams.Of<Account>(Topic).UpdateAsync("k", "r1", _ => [new Moved(10), new Moved(1)]);
         await Fixture.Host.Clock.AdvanceAsync(TimeSpan.FromDays(30));
-        await Cluster.Streams.UpdateAsync<Account>(Topic, "k", "r2", _ => [new Moved(5)]);
-        var again = await Cluster.Streams.UpdateAsync<Account>(Topic, "k", "r1", _ => throw new InvalidOperationException());
-        Assert.Equal((3, 16), (again.Version, again.State.Balance));
-    }
-
-    [Fact]
-    public async Task A_commit_refuses_events_that_the_aggregate_cannot_apply_and_leaves_the_loaded_state_alone()
-    {
-        await AppendAsync(new Moved(10));
-        var loaded = await LoadAsync<Account>();
-        await Assert.ThrowsAsync<OverflowException>(() => Cluster.CommitAsync(new AtomicCommit().Append(loaded, new Moved(-11))));
-        var inTwoSteps = new AtomicCommit().Append(loaded, new Moved(-6)).Append(Topic, "k", null, new Moved(-6));
-        await Assert.ThrowsAsync<OverflowException>(() => Cluster.CommitAsync(inTwoSteps));
-        Assert.Equal(10, loaded.State.Balance);
-
-        loaded.State.Apply(new Moved(-10));
-        await Cluster.CommitAsync(new AtomicCommit().Append(loaded, new Moved(-10)).Append(Topic, "other", 0, new Moved(-1)));
-        Assert.True(await LoadAsync<Account>() is { Version: 2, State.Balance: 0 });
+        await Cluster.Streams.Of<Account>(Topic).UpdateAsync("k", "r2", _ => [new Moved(5)]);
+        var again = await Cluster.Streams.Of<Account>(Topic)
+            .UpdateAsync("k", "r1", IEnumerable<object> (_) => throw new InvalidOperationException());
+        Assert.Equal((3, 16), (again.Version, again.State!.Balance));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class PublicValuesJsonTests
     {
         await using var host = await ActorClusterTestHost.StartAsync();
         var cluster = host.Cluster;
-        await cluster.Streams.AppendAsync("accounts", "ann", 0, [NewEvent.Of("in", "ann", new { amount = 100 })]);
+        await cluster.AppendUncheckedAsync("accounts", "ann", 0, [NewEvent.Of("in", "ann", new { amount = 100 })]);
         await cluster.Keys.PutAsync("a", "one");
         await cluster.Schedules.PutAsync("a", new(ScheduleTarget.Event("ticks")) { Every = TimeSpan.FromDays(1) });
         var builder = WebApplication.CreateBuilder();

@@ -78,7 +78,7 @@ public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode
         Same("receiver", value, (await cluster.Topics.ReceiveAsync(name, "b").FirstAsync()).DataAs<Held<T>>());
 
         var projection = new Last<Held<T>>();
-        var model = new ProjectionClass(new(name, name), work => work(projection)) { Values = node.Values };
+        var model = new ProjectionClass(new(name, name) { EventType = "t" }, work => work(projection)) { Values = node.Values };
         projection.Read(new(new(1), 0, "t", "k", stored.Data.Memory), model, retracts: false, isDeleted: false)!(null!);
         Same("projection", value, projection.Data);
 

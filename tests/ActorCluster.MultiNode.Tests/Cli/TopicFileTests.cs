@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Tests.Client;
+using ActorCluster.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;
@@ -60,7 +61,7 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
     public async Task Export_import_and_export_give_the_same_events()
     {
         var headers = new Dictionary<string, string> { ["user"] = "ann \"a\\b\" 😀", ["empty"] = "" };
-        await _client.Streams.AppendAsync(_topic, "again", 0, [NewEvent.Of("erased", "again", 1)]);
+        await _client.AppendUncheckedAsync(_topic, "again", 0, [NewEvent.Of("erased", "again", 1)]);
         await _client.Streams.EraseAsync(_topic, "again");
         await _client.Topics.PublishAsync(_topic, [
             new NewEvent("placed", "a\n\0b", """{"n": 1.50, "half": "\ud800"}""") { MessageId = "id", Headers = headers },
@@ -170,7 +171,7 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
     {
         foreach (var key in new[] { "earlier", "ann", "bob" })
         {
-            await _client.Streams.AppendAsync(_topic, key, 0, [NewEvent.Of("n", key, 1)]);
+            await _client.AppendUncheckedAsync(_topic, key, 0, [NewEvent.Of("n", key, 1)]);
         }
 
         await _client.Streams.EraseAsync(_topic, "earlier");
@@ -227,9 +228,9 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
             .Select(line => JsonSerializer.Serialize(line));
         await client.Topics.ImportAsync("t", new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
 
-        Assert.Equal(3, (await client.Streams.LoadAsync<Ticks>("t", "k")).State.Count);
-        Assert.Equal(2, (await client.Streams.LoadAtAsync<Ticks>("t", "k", began.AddDays(1))).State.Count);
-        Assert.Equal(2, (await client.Streams.LoadAtAsync<Ticks>("t", "k", began.AddDays(2).AddTicks(-1))).State.Count);
+        Assert.Equal(3, (await client.Streams.Of<Ticks>("t").LoadAsync("k")).State!.Count);
+        Assert.Equal(2, (await client.Streams.Of<Ticks>("t").LoadAtAsync("k", began.AddDays(1))).State!.Count);
+        Assert.Equal(2, (await client.Streams.Of<Ticks>("t").LoadAtAsync("k", began.AddDays(2).AddTicks(-1))).State!.Count);
         Assert.Contains("2020-01-03T00:00:00", (await node.RunAsync("query", "select max(at) from times")).Output);
     }
 

@@ -41,8 +41,8 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
         await using var node = await ServedNode.AloneAsync();
         using var client = new ActorClusterClient(node.Client);
         ConcurrentQueue<int> handled = [];
-        using var host = await new HostBuilder().ConfigureServices(services =>
-            services.AddSingleton<IActorCluster>(client).AddSingleton(handled).AddConsumer<Billing>("billing")).StartAsync();
+        using var host = await new HostBuilder().ConfigureServices(services => services.AddActorClusterService("billing")
+            .AddSingleton<IActorCluster>(client).AddSingleton(handled).AddConsumer<Billing>("billing")).StartAsync();
 
         // The second round has the events that came while the first one ran.
         for (var round = 0; round < 2; round++)
@@ -126,13 +126,13 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
         Assert.Equal(hasMetadata ? "true" : null, ours[0].Headers.GetValueOrDefault("isAdmin"));
         Assert.Equal(hasMetadata ? theirs[0].CorrelationId : null, ours[0].Headers.GetValueOrDefault("correlation-id"));
 
-        var loaded = await client.Streams.LoadAsync<Order>("orders", $"{id}");
-        Assert.Equal((await session.Events.AggregateStreamAsync<Order>(id))!.Text, loaded.State.Text);
+        var loaded = await client.Streams.Of<Order>("orders").LoadAsync($"{id}");
+        Assert.Equal((await session.Events.AggregateStreamAsync<Order>(id))!.Text, loaded.State!.Text);
         Assert.Equal(theirs[^1].Version, loaded.Version);
         foreach (var time in theirs.Skip(1).SelectMany(each => new[] { each.Timestamp, each.Timestamp.AddMicroseconds(-1) }))
         {
             var earlier = await session.Events.AggregateStreamAsync<Order>(id, timestamp: time.ToUniversalTime());
-            Assert.Equal(earlier!.Text, (await client.Streams.LoadAtAsync<Order>("orders", $"{id}", time)).State.Text);
+            Assert.Equal(earlier!.Text, (await client.Streams.Of<Order>("orders").LoadAtAsync($"{id}", time)).State!.Text);
         }
     }
 

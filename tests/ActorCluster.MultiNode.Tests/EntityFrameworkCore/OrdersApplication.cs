@@ -35,6 +35,7 @@ internal static class OrdersApplication
     public static async Task<int> RunAsync(string endpoints, string connection, int instance)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("orders");
         builder.Logging.AddSimpleConsole(console => console.TimestampFormat = "HH:mm:ss ").SetMinimumLevel(LogLevel.Warning);
         ShopDb.AddTo(builder.Services, connection).AddActorClusterClient(endpoints)
             .AddOutbox<ShopDb>()

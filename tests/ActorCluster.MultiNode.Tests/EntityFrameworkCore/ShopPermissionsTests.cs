@@ -23,6 +23,7 @@ public sealed class ShopPermissionsTests : IDisposable
         await AddShopUserAsync(endpoints, "+topics/orders", "+topics/actorcluster.outbox.", "actorcluster/projections/");
 
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         ShopDb.AddTo(builder.Services, $"Data Source={Path.Combine(_folder.FullName, "shop.db")}")
             .AddActorClusterClient($"Endpoints={endpoints};User=shop;Password=secret")
             .AddOutbox<ShopDb>()

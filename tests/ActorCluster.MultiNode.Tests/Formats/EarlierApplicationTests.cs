@@ -166,6 +166,7 @@ public sealed class EarlierApplicationTests : IAsyncLifetime
     private async Task DepositAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("recorded");
         builder.Services.AddSingleton<TimeProvider>(_time).AddActorClusterClient(OptionsOf(_node, "default"));
         RecordedDb.AddTo(builder.Services, PathOf("application.db"));
         using var host = builder.Build();

@@ -30,16 +30,15 @@ public sealed class EarlierDefaultsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(Origin.Folder, ReleaseDefaults.V0_10)]
-    [InlineData(Origin.Folder, ReleaseDefaults.V0_11)]
-    [InlineData(Origin.Backup, ReleaseDefaults.V0_10)]
-    public async Task A_decision_that_has_lost_a_race_and_the_compensations_go_on(Origin origin, ReleaseDefaults defaults)
+    [InlineData(Origin.Folder)]
+    [InlineData(Origin.Backup)]
+    public async Task A_decision_that_has_lost_a_race_and_the_compensations_go_on(Origin origin)
     {
         await OpenAsync(origin);
         ConcurrentQueue<string> refunded = [];
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient(EarlierPlatformTests.OptionsOf(_node, "default"));
-        RecordedDefaults.AddWorker(builder.Services, defaults, id => Task.Run(() => refunded.Enqueue(id)), beforeSale: _ => { });
+        RecordedDefaults.AddWorker(builder.Services, id => Task.Run(() => refunded.Enqueue(id)), beforeSale: _ => { });
         using var host = builder.Build();
 
         await host.StartAsync();

@@ -135,6 +135,7 @@ public sealed class EarlierPlatformTests : IDisposable
     private static async Task GoOnAsync(ServedNode node, string space, int recording)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services
             .AddActorClusterClient(OptionsOf(node, space))
             .AddWorkflows(tasks => RecordedWorkflows.AddTo(tasks, isRecording: false, isChanged: _ => false));

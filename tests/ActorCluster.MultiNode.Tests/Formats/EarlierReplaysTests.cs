@@ -144,12 +144,12 @@ public sealed class EarlierReplaysTests : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient(EarlierPlatformTests.OptionsOf(_node, "default"));
-        builder.Services.AddActorClusterService("seats", ReleaseDefaults.V0_11);
+        builder.Services.AddActorClusterService("seats");
         var code = new RecordedReplays
         {
             CleanUp = (id, name) => Task.Run(() => _cleanups.Enqueue((id, name))),
             BeforeDecision = _ => { },
-            CommitLast = (context, commit) => context.CommitLastAsync(commit),
+            CommitLast = (context, commit) => context.CommitAsync(commit),
             IsCancel = thrown => thrown is WorkflowCanceledException,
         };
         code.AddTo(builder.Services, GroupsOf([.. Defaults, .. Failing]));

@@ -88,6 +88,7 @@ public sealed class EarlierServiceTests : IAsyncLifetime
     private IHost BuildService(ConcurrentQueue<string> unloaded)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("recorded");
         builder.Services.AddActorClusterClient(EarlierPlatformTests.OptionsOf(_node, "default"));
         AddTable(builder.Services, PathOf("service.db"));
         AddWorker(builder.Services, id => Task.Run(() => unloaded.Enqueue(id)));

@@ -17,8 +17,8 @@ internal static class RecordedDefaults
     /// <param name="refund">The last compensation, which gets the instance's ID.</param>
     /// <param name="beforeSale">Runs in the decision that sells a seat, and gets the seat's ID.</param>
     public static void AddWorker(
-        IServiceCollection services, ReleaseDefaults defaults, Func<string, Task> refund, Action<string> beforeSale) => services
-        .AddActorClusterService("seats", defaults)
+        IServiceCollection services, Func<string, Task> refund, Action<string> beforeSale) => services
+        .AddActorClusterService("seats")
         .AddAggregate<Seat>()
         .AddWorkflows(tasks => tasks
             .AddOrchestratorFunc<string, int>("book", (context, seat) => BookAsync(context, seat, beforeSale))

@@ -39,7 +39,7 @@ internal static class RecordedService
             await context.CallActivityAsync("load");
             signer = await context.WaitForExternalEvent<string>("signed");
         });
-        await context.CommitLastAsync(new AtomicCommit().Publish(parcel, new Delivered(signer)));
+        await context.CommitAsync(new AtomicCommit().Publish(parcel, new Delivered(signer)));
         return signer;
     }
 

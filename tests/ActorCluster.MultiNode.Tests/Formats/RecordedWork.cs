@@ -17,6 +17,7 @@ internal sealed class RecordedWork(HttpClient http, string place)
         using var http = EarlierPlatformTests.HttpOf(node, "default");
         var work = new RecordedWork(http, place);
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("recorded");
         builder.Services.AddActorClusterClient(EarlierPlatformTests.OptionsOf(node, "default"));
         RecordedOrders.AddTo(builder.Services, place, work.RunAsync);
         using var host = builder.Build();

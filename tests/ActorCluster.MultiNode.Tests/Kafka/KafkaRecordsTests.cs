@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Tests.Harness;
 using Confluent.Kafka;
 using Xunit;
 using Record = Confluent.Kafka.Message<byte[]?, byte[]?>;
@@ -68,7 +69,7 @@ public sealed class KafkaRecordsTests(KafkaNode node)
         var topic = await node.CreateAsync();
         foreach (var key in new[] { "gone", "kept", "gone" })
         {
-            await node.Own.Streams.AppendAsync(topic, key, null, [NewEvent.Of("e", key, 1)]);
+            await node.Own.AppendUncheckedAsync(topic, key, null, [NewEvent.Of("e", key, 1)]);
         }
 
         await node.Own.Streams.EraseAsync(topic, "gone");

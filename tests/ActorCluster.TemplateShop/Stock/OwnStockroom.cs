@@ -17,13 +17,12 @@ internal sealed class OwnStockroom<T> : IStockroom
 
     /// <param name="endpoints">Null embeds a node.</param>
     /// <param name="instances">Each has its own host, client and cache.</param>
-    /// <param name="defaults">Null for the newest.</param>
-    public static async Task<IStockroom> StartAsync(string? endpoints = null, int instances = 1, ReleaseDefaults? defaults = null)
+    public static async Task<IStockroom> StartAsync(string? endpoints = null, int instances = 1)
     {
         var room = new OwnStockroom<T>();
         for (var i = 0; i < instances; i++)
         {
-            var host = room.Build(endpoints, defaults ?? Enum.GetValues<ReleaseDefaults>().Max());
+            var host = room.Build(endpoints);
             room._hosts.Add(host);
             await room.UseDbAsync(db => db.Database.EnsureCreatedAsync());
             await host.StartAsync();
@@ -54,13 +53,13 @@ internal sealed class OwnStockroom<T> : IStockroom
         _folder.Delete(recursive: true);
     }
 
-    private IHost Build(string? endpoints, ReleaseDefaults defaults)
+    private IHost Build(string? endpoints)
     {
         var builder = ApplicationHost.CreateBuilder(endpoints, _folder);
 
         // The service would warn that it does not run the template's handler, which is in the same assembly.
         builder.Logging.AddFilter("ActorCluster.Service", LogLevel.Error);
-        builder.Services.AddActorClusterService("stock", defaults);
+        builder.Services.AddActorClusterService("stock");
         builder.Services.AddAggregate<T>();
         builder.Services.AddDbContextPool<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();

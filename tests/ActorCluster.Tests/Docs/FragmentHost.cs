@@ -48,6 +48,11 @@ internal static class FragmentHost
                 builder.Services.{{defaultCluster}};
             }
 
+            if (builder.Services.All(service => service.ServiceType.Name != "ServiceIdentity"))
+            {
+                builder.Services.AddActorClusterService("manual");
+            }
+
             using var app = builder.Build();
             await app.StartAsync();
             var cluster = app.Services.GetRequiredService<IActorCluster>();

@@ -225,7 +225,9 @@ public sealed class AddConsumerTests
         ActorClusterTestHost.StartAsync(services => configure(services.AddSingleton(_seen).AddSingleton<ILoggerProvider>(_log)));
 
     private Task<IHost> StartWorkerAsync(Action<IServiceCollection> configure) =>
-        new HostBuilder().ConfigureServices(services => configure(services.AddSingleton<ILoggerProvider>(_log))).StartAsync();
+        new HostBuilder()
+            .ConfigureServices(services => configure(services.AddSingleton<ILoggerProvider>(_log).AddActorClusterService("shop")))
+            .StartAsync();
 
     private sealed record Placed(int Total);
 

@@ -93,7 +93,7 @@ public sealed class AddScheduleTests
     public async Task A_host_starts_before_its_cluster_and_puts_the_schedule_later()
     {
         var address = $"127.0.0.1:{LocalCluster.FreePorts(1)[0]}";
-        using var early = await new HostBuilder().ConfigureServices(services => services
+        using var early = await new HostBuilder().ConfigureServices(services => services.AddActorClusterService("reports")
             .AddActorClusterClient($"Endpoints={address};RetryFor=00:00:00.1").AddSchedule("nightly", Nightly)).StartAsync();
         Assert.Equal(HealthStatus.Degraded, (await HealthAsync(early.Services)).Status);
 
@@ -116,10 +116,11 @@ public sealed class AddScheduleTests
         (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries[ActorClusterScheduleServices.HealthCheck];
 
     private static Task<IHost> JoinAsync(IActorCluster cluster, ScheduleDefinition definition) =>
-        new HostBuilder().ConfigureServices(services => services.AddSingleton(cluster).AddSchedule("nightly", definition)).StartAsync();
+        new HostBuilder().ConfigureServices(services => services.AddActorClusterService("reports")
+            .AddSingleton(cluster).AddSchedule("nightly", definition)).StartAsync();
 
     private Task<ActorClusterTestHost> StartAsync(ScheduleDefinition definition) => ActorClusterTestHost.StartAsync(
-        services => services.AddSingleton<ILoggerProvider>(_log).AddActorClusterService("reports", ReleaseDefaults.V0_10)
+        services => services.AddSingleton<ILoggerProvider>(_log).AddActorClusterService("reports")
             .AddSchedule("nightly", definition).AddWorkflows(tasks => tasks.AddOrchestrator<Report>()),
         Noon);
 

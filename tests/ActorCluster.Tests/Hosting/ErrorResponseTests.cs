@@ -79,24 +79,14 @@ public sealed class ErrorResponseTests
     }
 
     [Fact]
-    public async Task A_declared_refusal_gets_its_status_and_message_with_the_defaults_of_0_11()
+    public async Task A_declared_refusal_gets_its_status_and_message()
     {
-        await using var app = await StartAsync(services => Declare(services, ReleaseDefaults.V0_11));
+        await using var app = await StartAsync(Declare);
 
         await AssertAsync(app, "422 refused", (_, _, _) => throw new DivideByZeroException());
         await AssertAsync(app, "402 refused", (_, _, _) => throw new OverflowException());
         await AssertAsync(app, "422 refused", (_, _, _) => throw new TimeoutException("too late"));
         Assert.Contains("too late", await (await app.GetTestClient().GetAsync("/")).Content.ReadAsStringAsync());
-        await app.StopAsync();
-    }
-
-    [Fact]
-    public async Task A_declared_refusal_passes_with_earlier_defaults()
-    {
-        await using var app = await StartAsync(services => Declare(services, ReleaseDefaults.V0_10));
-        _endpoint = (_, _, _) => throw new TimeoutException();
-
-        await Assert.ThrowsAsync<TimeoutException>(() => app.GetTestClient().GetAsync("/"));
         await app.StopAsync();
     }
 
@@ -114,8 +104,8 @@ public sealed class ErrorResponseTests
         await Assert.ThrowsAsync<HttpRequestException>(() => app.GetTestClient().GetAsync("/"));
     }
 
-    private static void Declare(IServiceCollection services, ReleaseDefaults defaults) => services.UseActorClusterTestNode()
-        .AddActorClusterService("shop", defaults).AddRefusal<ArithmeticException>().AddRefusal<OverflowException>(status: 402)
+    private static void Declare(IServiceCollection services) => services.UseActorClusterTestNode()
+        .AddActorClusterService("shop").AddRefusal<ArithmeticException>().AddRefusal<OverflowException>(status: 402)
         .AddWorkflows(tasks => tasks.AddActivityFunc("nothing", _ => true)).AddOrdinaryOutcome<TimeoutException>();
 
     private static Task<string> StartWorkflowAsync(DurableTaskClient workflows) =>

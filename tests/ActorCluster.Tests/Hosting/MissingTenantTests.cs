@@ -57,7 +57,7 @@ public sealed class MissingTenantTests
             () => host.Cluster.Keys.GetAsync("k"),
             () => host.Cluster.Locks.AcquireAsync("k"),
             () => host.Cluster.Topics.SubscribeAsync("payments").FirstAsync().AsTask(),
-            () => host.Cluster.Streams.AppendAsync("payments", "k", 0, [new Paid("")]),
+            () => host.Cluster.AppendUncheckedAsync("payments", "k", 0, [new Paid("")]),
             () => host.Cluster.CommitAsync(new AtomicCommit().Put("k", "v")),
             () => host.Cluster.QueryAsync("select 1"),
         ];

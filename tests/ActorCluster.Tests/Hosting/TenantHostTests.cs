@@ -192,7 +192,6 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
         await using var lease = await source.Leases.GrantAsync(TimeSpan.FromMinutes(1));
         AtomicCommit[] commits =
         [
-            new AtomicCommit().Append(await source.Streams.LoadAsync<Account>("accounts", $"{from}{to}"), new Paid(1)),
             new AtomicCommit().IfUnchanged((await source.Keys.GetAsync("loaded"))!).Put("x", ""),
             new AtomicCommit().IfHeld(held).Put("x", ""),
             new AtomicCommit().Put("x", "", lease),
@@ -261,7 +260,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
                     await context.CreateTimer(TimeSpan.FromHours(1), default);
                     await context.CallActivityAsync(nameof(Note), "activity");
                 }).AddOrchestratorFunc("Empty", _ => Task.CompletedTask).AddEntity<Counter>())
-                .InSpaces("t-*").UseRenameCheck());
+                .InSpaces("t-*"));
             Host.Clock.BlockedAfter = TimeSpan.FromSeconds(30);
             await Task.WhenAll(Tenants.Select(tenant => Host.Cluster.Spaces.CreateAsync(tenant)));
         }

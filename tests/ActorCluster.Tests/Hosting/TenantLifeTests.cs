@@ -57,6 +57,7 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
         var work = application.WorkIn("own");
         work.SharedClient = space;
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("jobs");
         builder.Services.AddSingleton(application).AddSingleton(space).AddSingleton(space.Topics).AddConsumer<Handler>("jobs", "g");
         using var host = builder.Build();
         await host.StartAsync();
@@ -82,7 +83,6 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
         await using var lease = await space.Leases.GrantAsync(TimeSpan.FromMinutes(1));
         AtomicCommit[] commits =
         [
-            new AtomicCommit().Append(await space.Streams.LoadAsync<TenantHostTests.Account>("accounts", "k"), new TenantHostTests.Paid(1)),
             new AtomicCommit().IfUnchanged((await space.Keys.GetAsync("k"))!).Put("x", ""),
             new AtomicCommit().IfUnchanged(await space.Keys.ListAsync("k").FirstAsync()).Put("x", ""),
             new AtomicCommit().IfHeld(held).Put("x", ""),
@@ -102,12 +102,12 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
     {
         var space = await CreateAsync("decided");
 
-        var failure = await Record.ExceptionAsync(() => space.Streams.UpdateAsync<TenantHostTests.Account>("accounts", "k", Decide));
+        var failure = await Record.ExceptionAsync(() => space.Streams.Of<TenantHostTests.Account>("accounts").UpdateAsync("k", Decide));
 
         Assert.EndsWith(Incarnation.Replaced, failure?.Message);
         Assert.Null(await space.Topics.GetAsync("accounts"));
 
-        object[] Decide(TenantHostTests.Account account)
+        object[] Decide(TenantHostTests.Account? account)
         {
             Task.Run(() => ReuseAsync("decided")).Wait();
             return [new TenantHostTests.Paid(1)];

@@ -36,6 +36,6 @@ public sealed class UnreadyDelayTests
     private static Task<IHost> StartAsync(string name, string value) => new HostBuilder()
         .ConfigureAppConfiguration(settings => settings.AddInMemoryCollection([new($"ActorClusterService:{name}", value)]))
         .ConfigureServices(services => services
-            .AddActorClusterClient("Endpoints=127.0.0.1:1;RetryFor=00:00:00.1").AddActorClusterService("orders", ReleaseDefaults.V0_10))
+            .AddActorClusterClient("Endpoints=127.0.0.1:1;RetryFor=00:00:00.1").AddActorClusterService("orders"))
         .StartAsync();
 }

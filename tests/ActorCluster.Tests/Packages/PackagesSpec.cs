@@ -33,6 +33,7 @@ public sealed class PackagesSpec(PackedClone packed)
             using Microsoft.DurableTask.Client;
 
             var builder = Host.CreateApplicationBuilder();
+            builder.Services.AddActorClusterService("greeter");
             builder.Services.AddActorCluster(options => options.Hocon = args[1]);
             builder.Services.AddAkka("app", akka => akka.WithActorClusterLease());
             builder.Services.AddWorkflows(tasks => tasks.AddOrchestratorFunc<string>("greet", (context, text) =>

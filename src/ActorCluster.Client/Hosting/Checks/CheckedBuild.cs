@@ -12,10 +12,10 @@ internal sealed record CheckedBuild(ServiceIdentity? Service, IReadOnlyList<Serv
 {
     private const string Subject = "contract";
 
-    /// <summary>Null if nothing is recorded, or if the build's defaults compare no contracts.</summary>
+    /// <summary>Null if nothing is recorded, or if the host is no named service.</summary>
     public ContractHistory? History { get; private set; }
 
-    public bool ComparesContracts => Service is { Defaults.ComparesContracts: true };
+    public bool ComparesContracts => Service is not null;
 
     public static async Task<CheckedBuild> OfAsync(IServiceProvider host, ActorClusterClient cluster)
     {
@@ -23,7 +23,7 @@ internal sealed record CheckedBuild(ServiceIdentity? Service, IReadOnlyList<Serv
         return new(host.GetService<ServiceIdentity>(), builder.Names, builder.Build());
     }
 
-    /// <summary>Fails the check until the intent is declared. It is a note with earlier defaults, and for a build that has run.</summary>
+    /// <summary>Fails the check until the intent is declared. It is a note for a build that has run.</summary>
     public (CheckOutcome Outcome, string Advice) Judge(string intent) =>
         ComparesContracts && !Service!.Options.Changes.Contains(intent) && History?.HasAccepted(Contract) != true
             ? (CheckOutcome.Break, $". If that is intended, declare {MeaningChange.DeclarationOf(intent)}")

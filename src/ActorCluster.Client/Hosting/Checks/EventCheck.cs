@@ -39,7 +39,7 @@ internal static class EventCheck
         void Read(Event each)
         {
             // No handler gets imported history.
-            if (!each.Headers.ContainsKey(OriginalTime.Header) && consumer.Methods.Choose(each, warn: _ => { }) is { } method)
+            if (!each.Headers.ContainsKey(OriginalTime.Header) && consumer.Methods.Choose(each) is { } method)
             {
                 taken += each.Offset > position ? 1 : 0;
                 method.Verify(each);

@@ -28,6 +28,7 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
     {
         var cluster = HostCluster.In(services)
             ?? throw new InvalidOperationException("AddSchedule needs a cluster: call AddActorCluster() or AddActorClusterClient()");
+        ServiceIdentity.Require(services, "schedules");
         var log = loggers.CreateLogger("ActorCluster.Schedules");
         _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Api.Schedules, log))];
         _shutdown = services.GetRequiredService<ShutdownSequence>();
@@ -52,7 +53,7 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
         }
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -14,8 +14,8 @@ public sealed class ActorClusterServiceOptions
         Assembly.GetEntryAssembly()?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 
     /// <summary>
-    /// With the defaults of 0.10, an instance loses its work when none of its calls have arrived for this time, not counting outages of the
-    /// cluster. From 10 seconds to a day; 30 seconds by default.
+    /// An instance loses its work when none of its calls have arrived for this time, not counting outages of the cluster. From 10 seconds
+    /// to a day; 30 seconds by default.
     /// </summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -26,8 +26,8 @@ public sealed class ActorClusterServiceOptions
     public TimeSpan UnreadyDelay { get; set; }
 
     /// <summary>
-    /// With the defaults of 0.11, how long a stopping instance waits for its requests before its handlers and activities begin to stop;
-    /// 5 seconds by default. The host's setting <c>ActorClusterService:RequestGrace</c> overrides it.
+    /// How long a stopping instance waits for its requests before its handlers and activities begin to stop; 5 seconds by default. The
+    /// host's setting <c>ActorClusterService:RequestGrace</c> overrides it.
     /// </summary>
     public TimeSpan RequestGrace { get; set; } = TimeSpan.FromSeconds(5);
 
@@ -38,10 +38,9 @@ public sealed class ActorClusterServiceOptions
     public int MinInstances { get; set; } = 1;
 
     /// <summary>
-    /// How long the completed instances of this service's workflows stay, also those that have completed already. From a minute to 100
-    /// years. Null, the default, leaves them to the nodes' <c>keep-ended</c>. An instance stays longer while it has a problem, an open
-    /// activity or a running child. The ID of an instance that is gone can be started again. With <see cref="ReleaseDefaults.V0_11"/>,
-    /// the period also covers canceled instances.
+    /// How long the completed and canceled instances of this service's workflows stay, also those that have ended already. From a minute to
+    /// 100 years. Null, the default, leaves them to the nodes' <c>keep-ended</c>. An instance stays longer while it has a problem, an open
+    /// activity or a running child. The ID of an instance that is gone can be started again.
     /// </summary>
     public TimeSpan? KeepCompletedWorkflows { get; set; }
 
@@ -50,8 +49,8 @@ public sealed class ActorClusterServiceOptions
     internal HashSet<string> Changes { get; } = [];
 
     /// <summary>
-    /// Declares that a change of the service's contract is intended, such as a renamed enum member. With the defaults of 0.11, the start or
-    /// the check refuses such a change, and prints this call. It converts no data. Remove the call once the build has run everywhere.
+    /// Declares that a change of the service's contract is intended, such as a renamed enum member. The start or the check refuses such a
+    /// change, and prints this call. It converts no data. Remove the call once the build has run everywhere.
     /// </summary>
     /// <param name="change">The text from the refusal.</param>
     /// <exception cref="ArgumentException">The text is empty.</exception>

@@ -13,7 +13,7 @@ namespace ActorCluster.Client.Hosting.Services;
 /// <summary>Takes one instance of a named service through its stages, and is its readiness check.</summary>
 internal sealed class ServiceInstance(
     ServiceIdentity identity, ServiceClaims claims, IEnumerable<IHostedWork> work, InstanceReporter reporter, ShutdownSequence shutdown,
-    IEnumerable<ConsumerDefinition> consumers, ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
+    ServiceContract contract, IEnumerable<ConsumerDefinition> consumers, ILoggerFactory loggers) : IHostedLifecycleService, IHealthCheck
 {
     /// <summary>An unreachable cluster does not fail the start. Each consumer and the worker still ask before they take work.</summary>
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
@@ -25,13 +25,12 @@ internal sealed class ServiceInstance(
     private static readonly WorkProblem Waiting = new(ProblemCause.Cluster, "the cluster has not accepted it yet");
 
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
-    private readonly ServiceContract? _contract = work.OfType<ServiceContract>().SingleOrDefault();
-    private volatile bool _isAccepted = !identity.Defaults.WaitsForAcceptance;
+    private volatile bool _isAccepted;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc cref="ServiceContract.StartAsync"/>
-    public Task StartAsync(CancellationToken cancellationToken) => _contract?.StartAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) => contract.StartAsync(cancellationToken);
 
     /// <exception cref="InvalidOperationException">Another service owns one of this service's names.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
@@ -50,9 +49,7 @@ internal sealed class ServiceInstance(
 
         cancellationToken.ThrowIfCancellationRequested();
         claims.NoteStarted();
-        _log.LogInformation(
-            "This is instance {Instance} of service {Service}, with the defaults of {Defaults}",
-            identity.Instance, identity.Name, identity.Defaults);
+        _log.LogInformation("This is instance {Instance} of service {Service}", identity.Instance, identity.Name);
         ForgottenHandlers.Warn(Assembly.GetEntryAssembly(), consumers, _log);
         reporter.Start();
     }
@@ -83,7 +80,7 @@ internal sealed class ServiceInstance(
             return new(failure, reporter.Stage == InstanceStage.Starting ? "the instance is starting" : "the instance is stopping");
         }
 
-        var isProven = _isAccepted && _contract is not { IsRefused: true };
+        var isProven = _isAccepted && !contract.IsRefused;
         if (!isProven && await FindUnacceptedAsync(cancellationToken).ConfigureAwait(false) is [_, ..] unaccepted)
         {
             return WorkPart.HealthOf(unaccepted.Select(part => part with { Problem = part.Problem ?? Waiting }), failure);

@@ -9,26 +9,25 @@ namespace ActorCluster.Client.Hosting.Services;
 /// Stops a host's background work in order. A host first tells all hosted services that it is stopping, and then stops them from the last
 /// one registered, which is the web server. So the first of our services to be stopped knows that the requests have ended:
 /// <code>
-/// stopping   the instance turns unready. Without the new defaults, handlers, the worker and unawaited tables stop now
+/// stopping   the instance turns unready
 /// stop       the web server finishes its requests; then handlers and the worker stop; then tables and the outbox
 /// stopped    an embedded node stops
 /// </code>
-/// The host has one timeout for all that, and a request that hangs uses it up. So with the defaults of 0.11, handlers and the worker wait
-/// for the requests only for a grace, and the later stages get that time back. With a grace of 5 s and a host's timeout of 30 s:
+/// The host has one timeout for all that, and a request that hangs uses it up. So handlers and the worker wait for the requests only for a
+/// grace, and the later stages get that time back. With a grace of 5 s and a host's timeout of 30 s:
 /// <code>
 /// 0 s: a request hangs    5 s: handlers and the worker drain    30 s: the host ends the request, and tables stop    35 s: the end
 /// </code>
 /// </summary>
 internal sealed class ShutdownSequence(IServiceProvider services)
 {
-    private readonly NewDefaults _defaults = NewDefaults.Of(services);
     private readonly TaskCompletionSource _requestsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Task? _running;
 
     public static void AddTo(IServiceCollection services) => services.TryAddSingleton<ShutdownSequence>();
 
-    /// <summary>Registers a kind of work as a hosted service. It must pass the host's two calls on to this class.</summary>
+    /// <summary>Registers a kind of work as a hosted service. Its <c>StopAsync</c> must call that of this class.</summary>
     /// <returns>False if the host has it already.</returns>
     public static bool TryAdd<T>(IServiceCollection services)
         where T : class, IHostedWork, IHostedService
@@ -44,18 +43,12 @@ internal sealed class ShutdownSequence(IServiceProvider services)
         return true;
     }
 
-    public Task StoppingAsync(IHostedWork work, CancellationToken hostTimeout) =>
-        IsLate(work) ? Task.CompletedTask : work.DrainAsync(hostTimeout);
-
     /// <summary>The web server is about to finish its requests.</summary>
     public void BeginGrace(TimeSpan grace, CancellationToken hostTimeout)
     {
-        if (_defaults.LimitsWaitForRequests)
+        lock (_gate)
         {
-            lock (_gate)
-            {
-                _running ??= Task.Run(() => RunAfterGraceAsync(grace, hostTimeout), CancellationToken.None);
-            }
+            _running ??= Task.Run(() => RunAfterGraceAsync(grace, hostTimeout), CancellationToken.None);
         }
     }
 
@@ -69,8 +62,6 @@ internal sealed class ShutdownSequence(IServiceProvider services)
         }
     }
 
-    private bool IsLate(IHostedWork work) => _defaults.StopsAfterRequests || work.IsAwaited;
-
     private async Task RunAfterGraceAsync(TimeSpan grace, CancellationToken hostTimeout)
     {
         var began = Stopwatch.GetTimestamp();
@@ -83,7 +74,7 @@ internal sealed class ShutdownSequence(IServiceProvider services)
 
     private async Task RunAsync(CancellationToken timeout)
     {
-        var stages = services.GetServices<IHostedWork>().Where(IsLate).ToLookup(work => work.IsAwaited);
+        var stages = services.GetServices<IHostedWork>().ToLookup(work => work.IsAwaited);
         await Task.WhenAll(stages[false].Select(work => work.DrainAsync(timeout))).ConfigureAwait(false);
         await _requestsEnded.Task.ConfigureAwait(false);
         await Task.WhenAll(stages[true].Select(work => work.DrainAsync(timeout))).ConfigureAwait(false);

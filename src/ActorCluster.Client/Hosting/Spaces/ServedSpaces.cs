@@ -96,7 +96,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => _shutdown.StoppingAsync(this, cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task DrainAsync(CancellationToken hostTimeout)
     {

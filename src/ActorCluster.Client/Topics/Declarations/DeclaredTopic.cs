@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Streams;
 
 namespace ActorCluster.Client.Topics.Declarations;
@@ -44,6 +43,15 @@ internal sealed class DeclaredTopic
     /// <summary>The topic of an event class, or of one of its base types; null if it is not declared.</summary>
     public static DeclaredTopic? Of(Type type) => s_byClass.GetOrAdd(type, static type =>
         RootsOf(type) is [var first, ..] ? s_byRoot.GetOrAdd(first, static root => new(root)) : null);
+
+    /// <summary>The classes that the loaded assemblies declare for a topic. They are searched only if the result is enumerated.</summary>
+    public static IEnumerable<Type> LoadedClassesOf(string topic) =>
+        from assembly in AppDomain.CurrentDomain.GetAssemblies()
+        where assembly.GetReferencedAssemblies().Any(reference => reference.Name == typeof(TopicAttribute).Assembly.GetName().Name)
+        from root in EventClasses.TypesOf(assembly)
+        where EventClasses.IsLoadableAnd(() => NameOn(root) == topic)
+        from each in Of(root)!.Classes
+        select each.Type;
 
     /// <summary>Finds the classes that hot reload has added. Running readers hold the topics, so the objects stay.</summary>
     public static void SearchAgain()

@@ -1,47 +1,21 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Publishing;
 
-/// <summary>How far the guards of aggregates reach.</summary>
-internal enum GuardLevel
-{
-    Off,
-
-    /// <summary>As in release 0.10: they refuse only undelayed events for registered aggregates, and warn of the rest.</summary>
-    Registered,
-
-    Everywhere,
-}
-
-/// <summary>
-/// Refuses the ways to change an aggregate that no decision and no <c>Apply</c> checks. A host turns it on before its client is used.
-/// </summary>
+/// <summary>Refuses the ways to change an aggregate that no decision and no <c>Apply</c> checks. Thread-safe.</summary>
 internal sealed class AppendGuard
 {
     private const string WayOut = "To do it anyway, publish an EventBatch that has IsUnchecked = true";
 
-    private static readonly AsyncLocal<GuardLevel?> s_levelOfWork = new();
     private static readonly AsyncLocal<Func<bool>?> s_isInFunction = new();
 
     private readonly ConcurrentDictionary<string, (Type Class, bool IsRegistered)> _aggregatesByTopic = [];
-    private GuardLevel _levelOfHost;
-
-    /// <summary>Whether the calling flow belongs to a workflow that began before the defaults of 0.11.</summary>
-    public static bool IsInEarlierWork => s_levelOfWork.Value < GuardLevel.Everywhere;
-
-    public bool IsOn => _levelOfHost != GuardLevel.Off;
-
-    public GuardLevel Level => s_levelOfWork.Value is { } ofWork && ofWork < _levelOfHost ? ofWork : _levelOfHost;
-
-    private bool Applies => Level != GuardLevel.Off;
 
     public static AppendGuard Of(ClusterCalls calls) => calls.State.Get<AppendGuard>();
-
-    /// <summary>Limits the guards in the calling flow. It belongs to a workflow, which keeps the defaults that it began with.</summary>
-    public static void BeginWork(GuardLevel level) => s_levelOfWork.Value = level;
 
     /// <summary>Marks the calling flow as that of a commit's function. A task that outlives the function is free again.</summary>
     public static void BeginFunction(Func<bool> isRunning) => s_isInFunction.Value = isRunning;
@@ -49,11 +23,12 @@ internal sealed class AppendGuard
     /// <exception cref="InvalidOperationException">A batch is refused.</exception>
     public static void Check(ClusterCalls calls, IEnumerable<EventBatch> batches)
     {
-        if (Of(calls) is not { Applies: true } guard)
+        if (EarlierDefaults.OfFlow.AllowsUncheckedAppends)
         {
             return;
         }
 
+        var guard = Of(calls);
         foreach (var batch in batches.Where(batch => !batch.IsUnchecked))
         {
             var isDelayed = batch is not { Delay: null, DeliverAt: null };
@@ -65,35 +40,16 @@ internal sealed class AppendGuard
                 throw new InvalidOperationException(mistake);
             }
 
-            AggregateGuard.Report(calls, mistake);
+            AggregateGuard.Refuse(mistake);
         }
     }
 
-    public void Enable(GuardLevel level, IEnumerable<(string Topic, Type Aggregate)> registered)
-    {
-        _levelOfHost = level;
-        foreach (var (topic, aggregate) in registered)
-        {
-            _aggregatesByTopic.TryAdd(topic, (aggregate, IsRegistered: true));
-        }
-    }
+    public void Register(string topic, Type aggregate) => _aggregatesByTopic.TryAdd(topic, (aggregate, IsRegistered: true));
 
     /// <summary>The application uses a class as the aggregate of a topic.</summary>
     public void NoteUse(string topic, Type aggregate) => _aggregatesByTopic.GetOrAdd(topic, (aggregate, IsRegistered: false));
 
-    /// <summary>Call it for a commit that has events from two loads of one stream.</summary>
-    /// <exception cref="InvalidOperationException">The guard applies.</exception>
-    public void RefuseSecondLoad(string topic, string key)
-    {
-        if (Applies)
-        {
-            throw new InvalidOperationException(
-                $"stream '{key}' of topic '{topic}' was loaded twice for one commit, so its second decision has not seen the first. "
-                + "Use CommitAsync(async commit => ...), and call commit.UpdateAsync for each decision");
-        }
-    }
-
-    /// <summary>Call it for an update without a request ID. A commit's function is checked with any defaults.</summary>
+    /// <summary>Call it for an update without a request ID.</summary>
     /// <exception cref="InvalidOperationException">The caller has a commit of its own, and may run again.</exception>
     public void RefuseRepeatableUpdate(Type aggregate, string? space)
     {
@@ -104,7 +60,7 @@ internal sealed class AppendGuard
                 + $"commit with commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId");
         }
 
-        if (Applies && HandlerLoads.In(space) is not null)
+        if (HandlerLoads.In(space) is not null)
         {
             throw new InvalidOperationException(
                 $"a handler can run twice, and this update of {aggregate.Name} would then be applied twice. Let it join the handler's "

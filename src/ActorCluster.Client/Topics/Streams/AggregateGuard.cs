@@ -1,14 +1,12 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams;
 
-/// <summary>
-/// Checks a class wherever the application uses it as an aggregate, whether it is registered or not. The defaults of 0.11 refuse a mistake,
-/// and those of 0.10 warn of it. Thread-safe.
-/// </summary>
+/// <summary>Checks a class wherever the application uses it as an aggregate, whether it is registered or not. Thread-safe.</summary>
 internal sealed class AggregateGuard
 {
     /// <summary>By the <see cref="AggregateType{T}"/>, which a hot reload replaces. Empty for a class without such a mistake.</summary>
@@ -19,47 +17,39 @@ internal sealed class AggregateGuard
     public static void CheckUse<T>(ClusterCalls calls, string topic)
         where T : class
     {
-        if (AppendGuard.Of(calls) is not { IsOn: true } appends || AggregateType<T>.Unchecked is not { Mistakes.Count: 0 } aggregate)
+        if (AggregateType<T>.Unchecked is not { Mistakes.Count: 0 } aggregate)
         {
             return;
         }
 
-        appends.NoteUse(topic, typeof(T));
+        AppendGuard.Of(calls).NoteUse(topic, typeof(T));
         var passedOver = calls.State.Get<AggregateGuard>()._passedOver.GetOrAdd(
             aggregate, static type => string.Join(Environment.NewLine, ((AggregateType<T>)type).DescribePassedOver()));
-        Report(calls, passedOver);
+        Refuse(passedOver);
     }
 
     /// <summary>Call it for each state of a subclass. Only the state shows which subclasses an aggregate uses.</summary>
     /// <exception cref="InvalidOperationException">The subclass has an <c>Apply</c> of its own.</exception>
-    public static void CheckState<T>(ClusterCalls calls, T state)
-        where T : class => Report(calls, AggregateType<T>.Instance.DescribeApplyOn(state.GetType()));
+    public static void CheckState<T>(T state)
+        where T : class => Refuse(AggregateType<T>.Instance.DescribeApplyOn(state.GetType()));
 
     /// <exception cref="InvalidOperationException">The aggregate has a typed ID, and this is another.</exception>
-    public static void CheckId<T>(ClusterCalls calls, object id)
+    public static void CheckId<T>(object id)
         where T : class
     {
         if (id is not string && AggregateType<T>.Instance.IsForeignId(id))
         {
-            Report(calls, $"a {id.GetType().Name} is not the ID of {typeof(T).Name}: pass the type of {typeof(T).Name}.Id. "
+            Refuse($"a {id.GetType().Name} is not the ID of {typeof(T).Name}: pass the type of {typeof(T).Name}.Id. "
                 + "If both have the same key on purpose, pass StreamKey.Of(id)");
         }
     }
 
-    /// <summary>Refuses or warns, by the defaults of the host and of the calling flow.</summary>
-    /// <param name="calls">The client.</param>
     /// <param name="mistake">Empty for none.</param>
-    public static void Report(ClusterCalls calls, string mistake)
+    public static void Refuse(string mistake)
     {
-        var level = mistake.Length == 0 ? GuardLevel.Off : AppendGuard.Of(calls).Level;
-        if (level == GuardLevel.Everywhere)
+        if (mistake.Length > 0 && !EarlierDefaults.OfFlow.HasNarrowGuards)
         {
             throw new MistakeException(mistake);
-        }
-
-        if (level == GuardLevel.Registered)
-        {
-            calls.State.Get<AggregateWarnings>().RefusedLater(mistake);
         }
     }
 }

@@ -13,8 +13,6 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     private readonly StreamPages _pages = new(calls);
     private readonly StreamSnapshots<T> _snapshots = new(calls);
 
-    public ReadLevel? Level { get; init; }
-
     /// <summary>See <see cref="WantedStream.Claim"/>.</summary>
     public TimeSpan? Claim { get; init; }
 
@@ -40,7 +38,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     public async Task<LoadedStream<T?>> LoadAsync(CancellationToken cancellation)
     {
         var (stream, state) = await ReadAsync(cancellation).ConfigureAwait(false);
-        return ResultOf(stream, stream.Version, state);
+        return new(topic, key, stream.Version, state);
     }
 
     /// <summary>An application's load of the latest state. A handler's load stores snapshots, and protects the handler's commit.</summary>
@@ -53,7 +51,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
             loads.Loaded(topic, key, stream.Version);
         }
 
-        return ResultOf(stream, stream.Version, state);
+        return new(topic, key, stream.Version, state);
     }
 
     /// <summary>Loads the latest state, and stores a snapshot if one is due.</summary>
@@ -115,39 +113,10 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         }
     }
 
-    /// <summary>Throws what loading would throw after these events were appended at a version.</summary>
-    public async Task VerifyAsync(long version, LoadSource? source, List<NewEvent> events, CancellationToken cancellation)
-    {
-        if (events.Count == 0)
-        {
-            return;
-        }
-
-        // The caller's own object cannot serve: it may have been changed, and must not be.
-        var stream = version == 0 ? FoldedStream<T>.Empty : source?.Of<T>(topic, key, version);
-        stream = stream is null
-            ? (await LoadForUpdateAsync(cancellation).ConfigureAwait(false)).Stream
-            : await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
-
-        // At another version, the cluster refuses the append or recognizes it as a repeat.
-        if (stream.Version == version)
-        {
-            var fold = await BeginAfterAsync(stream, FoldPurpose.Read, cancellation).ConfigureAwait(false);
-            ApplyNew(fold, events.Select(each => EventWire.WireOf(each.With(calls.Values), copies: false)));
-        }
-    }
-
-    /// <summary>The application's view of a state that was folded from a stream, or decided on it.</summary>
-    public LoadedStream<T?> ResultOf(FoldedStream<T> source, long version, T? state) => new(topic, key, version, state)
-    {
-        Origin = calls.Origin,
-        Source = new(new(topic, key, source)),
-    };
-
     private async Task<(FoldedStream<T> Stream, T? State)> ReadAsync(CancellationToken cancellation)
     {
         var cached = FindCached();
-        var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, cancellation).ConfigureAwait(false);
         if (Claim is not null)
         {
             UnreadStates.Of(calls).NoteRead<T>(calls, cached, first, IsRepeated);
@@ -173,7 +142,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
 
     private async Task<Fold<T>> FoldAnewAsync(FoldPurpose purpose, CancellationToken cancellation)
     {
-        var first = await _pages.ReadFirstAsync(topic, new(key), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        var first = await _pages.ReadFirstAsync(topic, new(key), _snapshots.Name, cancellation).ConfigureAwait(false);
         return await FoldAsync(cached: null, first, purpose, cancellation).ConfigureAwait(false);
     }
 
@@ -183,7 +152,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         if (StartOf(page, cached) is not { } start)
         {
             start = FoldedStream<T>.Empty;
-            page = await _pages.ReadFirstAsync(topic, new(key), snapshot: null, Level, cancellation).ConfigureAwait(false);
+            page = await _pages.ReadFirstAsync(topic, new(key), snapshot: null, cancellation).ConfigureAwait(false);
         }
 
         if (ThroughVersion > page.Version)

@@ -59,7 +59,7 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         streams.ForgetAsync(topic, key, workflowIds, cancellationToken);
 
     /// <inheritdoc cref="AggregateGuard.CheckId"/>
-    public void CheckId(object id) => AggregateGuard.CheckId<T>(calls, id);
+    public void CheckId(object id) => AggregateGuard.CheckId<T>(id);
 
     private static Func<T?, Task<IEnumerable<object>>> AsAsync(Func<T?, IEnumerable<object>> decide)
     {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Declarations;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -78,7 +77,7 @@ internal sealed class AggregateType<T>
     public bool IsDeclaredImmutable => _options.IsImmutable;
 
     /// <summary>The declared classes that the aggregate has no method for, and does not say that it ignores.</summary>
-    public IEnumerable<Type> PassedOver =>
+    private IEnumerable<Type> PassedOver =>
         DeclaredClasses.Where(type => RouteOf(type).IsPassedOver && !Array.Exists(_options.Ignores, type.IsAssignableTo));
 
     /// <summary>Whether the state may depend on an event's time or offset, which only the cluster knows.</summary>
@@ -91,14 +90,14 @@ internal sealed class AggregateType<T>
     public bool CanShareIdentity => _identity?.CanUnshare ?? true;
 
     /// <summary>
-    /// Whether release 0.7 could load the class. Its results must not change, so an <c>Apply</c> goes before a <c>Create</c>, and
-    /// <c>Id</c> and <c>Version</c> are the class's own.
+    /// Whether the class has undeclared events and a public parameterless constructor. Then an <c>Apply</c> goes before a <c>Create</c>,
+    /// and <c>Id</c> and <c>Version</c> are the class's own.
     /// </summary>
     private bool BeginsEmpty => Declaration is null && _factory.HasPublicConstructor;
 
     private IEnumerable<Type> DeclaredClasses => (Declaration?.Classes ?? []).Select(each => each.Type);
 
-    /// <summary>A line for each of <see cref="PassedOver"/>, for a host that counts them as mistakes.</summary>
+    /// <summary>A line for each of <see cref="PassedOver"/>.</summary>
     public IEnumerable<string> DescribePassedOver() => PassedOver.Select(type =>
         $"{typeof(T).Name} takes no {type.Name}: give {typeof(T).Name} itself a method Apply({type.Name}), because one with another name "
         + $"or on a subclass is never called. Or declare [Aggregate(Ignores = [typeof({type.Name})])]");
@@ -197,11 +196,6 @@ internal sealed class AggregateType<T>
         if (ClassOf(stored.Type) is not { } reader)
         {
             return null;
-        }
-
-        if (Declaration is null)
-        {
-            UndeclaredEvents<T>.RequireNoNamesake(reader, stored);
         }
 
         var route = RouteOf(reader.Type);

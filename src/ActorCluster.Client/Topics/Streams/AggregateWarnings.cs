@@ -25,11 +25,6 @@ internal sealed class AggregateWarnings
             return;
         }
 
-        if (string.Join(", ", type.PassedOver.Select(each => each.Name)) is { Length: > 0 } names)
-        {
-            Log?.LogInformation("{Type} passes over the events that it has no method for: {Events}", typeof(T).Name, names);
-        }
-
         if (type.SkipsUnknownNames)
         {
             Warn($"{typeof(T).Name} has SkipOtherTypes, so it would load a wrong state after an event's class is renamed. "
@@ -44,15 +39,6 @@ internal sealed class AggregateWarnings
         {
             Warn($"{aggregate.Name} skips events of type '{storedType}' because of SkipOtherTypes. "
                 + $"If their class was renamed, the state is wrong: give the class [EventType(\"{storedType}\")]");
-        }
-    }
-
-    /// <summary>A mistake that the host's defaults let pass.</summary>
-    public void RefusedLater(string mistake)
-    {
-        if (IsNew(typeof(AggregateGuard), mistake))
-        {
-            Warn($"ReleaseDefaults.V0_11 would refuse this: {mistake}");
         }
     }
 

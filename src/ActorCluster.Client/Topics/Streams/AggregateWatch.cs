@@ -44,7 +44,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
         var (stream, state) = await _loader.ContinueAsync(cached, pages[0], cancellation).ConfigureAwait(false);
         _stream = stream;
         _seenOffset = Math.Max(lastOffset, stream.Offset);
-        return _loader.ResultOf(stream, stream.Version, state);
+        return new(topic, key, stream.Version, state);
     }
 
     private IAsyncEnumerable<P.Event> SubscribeAsync(CancellationToken cancellation)
@@ -59,7 +59,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
     private async IAsyncEnumerable<LoadedStream<T?>> ReadNewsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var wanted = new WantedStream(key, _stream.MayBeContinued ? _stream : null);
-        var first = await _pages.ReadFirstAsync(topic, wanted, snapshot: null, level: null, cancellation).ConfigureAwait(false);
+        var first = await _pages.ReadFirstAsync(topic, wanted, snapshot: null, cancellation).ConfigureAwait(false);
         Fold<T>? fold = first.IsContinuation ? null : new(calls, FoldedStream<T>.Empty with { LogId = first.LogId }, FoldPurpose.Keep);
         await foreach (var events in _pages.FollowAsync(StreamPages.PathOf(topic, key), first, cancellation).ConfigureAwait(false))
         {
@@ -71,7 +71,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
                 {
                     _stream = fold.Finish();
                     _seenOffset = each.Offset;
-                    yield return _loader.ResultOf(_stream, _stream.Version, fold.State);
+                    yield return new(topic, key, _stream.Version, fold.State);
                     fold = null; // The application has its object now.
                 }
             }

@@ -1,7 +1,6 @@
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values.Serialization;
 

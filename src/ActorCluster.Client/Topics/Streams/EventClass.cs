@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -16,11 +15,6 @@ internal sealed class EventClass
     private readonly Dictionary<string, Func<Event, object>> _readers = [];
     private readonly Dictionary<string, Type> _storedClasses = [];
     private readonly HashSet<Type> _olderClasses = [];
-    private readonly Lazy<Dictionary<string, Type>> _namesakesByHeader;
-
-    /// <summary>The class's <see cref="ClassHeader"/>; null if an attribute makes it read its name from any class.</summary>
-    private readonly string? _header;
-
     private readonly bool _readsNameDirectly;
 
     /// <param name="type">The class.</param>
@@ -42,9 +36,6 @@ internal sealed class EventClass
         {
             _storedClasses[Name!] = type;
         }
-
-        _header = _readsNameDirectly && !type.IsDefined(typeof(EventTypeAttribute)) ? ClassHeader.ValueOf(type) : null;
-        _namesakesByHeader = new(FindNamesakes);
     }
 
     public Type Type { get; }
@@ -86,20 +77,6 @@ internal sealed class EventClass
     /// <summary>As <see cref="Read"/>, for data that no version of this class has written. Its members may differ in any way.</summary>
     public object ReadForeign(Event stored) =>
         _readsNameDirectly && stored.Type == Name ? ReadAs(Type, stored, findsRenames: false) : Read(stored);
-
-    /// <summary>
-    /// The other class of this assembly that has the same name and has written an event; null if there is none. A class that has moved to
-    /// another namespace, and a service's own copy of another's class, have none.
-    /// </summary>
-    public Type? NamesakeOf(Event stored) =>
-        _header is not null && stored.Type == Name && stored.Headers.TryGetValue(ClassHeader.Name, out var header) && header != _header
-            ? _namesakesByHeader.Value.GetValueOrDefault(header)
-            : null;
-
-    private Dictionary<string, Type> FindNamesakes() => EventClasses.TypesOf(Type.Assembly)
-        .Where(other => other.Name == Name && !other.IsAssignableTo(Type))
-        .DistinctBy(ClassHeader.ValueOf)
-        .ToDictionary(ClassHeader.ValueOf);
 
     private static object ReadAs(Type type, Event stored, bool findsRenames = true)
     {

@@ -94,7 +94,7 @@ internal sealed class Fold<T>
 
         if (State is not null && State.GetType() != typeof(T))
         {
-            AggregateGuard.CheckState(_calls, State);
+            AggregateGuard.CheckState(State);
         }
 
         if (isFirst && State is not null && type.IdProblemOf(State, stored.Key) is { } problem)

@@ -13,9 +13,6 @@ internal sealed class HandlerLoads(string? space, (string Topic, string Key) own
     private readonly string _space = space ?? SpaceScope.Default;
     private volatile bool _hasEnded;
 
-    /// <summary>Whether the handler has erased the stream of its event outside its commit.</summary>
-    public bool HasErasedOwnStream { get; private set; }
-
     /// <summary>Null unless the calling flow belongs to a running handler of that space.</summary>
     public static HandlerLoads? In(string? space) =>
         s_current.Value is { _hasEnded: false } current && current._space == (space ?? SpaceScope.Default) ? current : null;
@@ -32,8 +29,6 @@ internal sealed class HandlerLoads(string? space, (string Topic, string Key) own
             _hasEnded = true;
         }
     }
-
-    public void NoteErasure(string topic, string key) => HasErasedOwnStream |= (topic, key) == own;
 
     /// <exception cref="InvalidOperationException">It is the stream of the handler's event.</exception>
     public void RefuseOwnStream(string topic, string key)
@@ -89,10 +84,4 @@ internal sealed class HandlerLoads(string? space, (string Topic, string Key) own
         .Where(batch => batch is { Delay: null, DeliverAt: null })
         .SelectMany(batch => batch.Events, (batch, each) => (batch.Topic, each.Key))
         .Distinct();
-
-    /// <summary>What a host's defaults ask of its client. It is set before the client is used.</summary>
-    public sealed class Rules
-    {
-        public bool RefusesOwnErasure { get; set; }
-    }
 }

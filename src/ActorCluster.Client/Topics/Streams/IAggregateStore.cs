@@ -49,8 +49,8 @@ public interface IAggregateStore<T>
         string key, string requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// The same store, for updates that usually begin a stream. With the defaults of 0.11, their decision first gets null without a read,
-    /// and runs again on the current state if the stream has events. That only saves time: results and refusals are the same.
+    /// The same store, for updates that usually begin a stream. Their decision first gets null without a read, and runs again on the
+    /// current state if the stream has events. That only saves time: results and refusals are the same.
     /// </summary>
     IAggregateStore<T> ExpectingNew() => this;
 

@@ -1,5 +1,4 @@
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client;
@@ -7,9 +6,8 @@ namespace ActorCluster.Client;
 /// <summary>An aggregate, and the version of its stream from which it was folded.</summary>
 public sealed record LoadedStream<T>(string Topic, string Key, long Version, T State)
 {
-    internal Attached<SpaceBinding> Origin { get; init; }
-
-    internal Attached<LoadSource> Source { get; init; }
+    /// <summary>Empty unless the stream is the result of an append.</summary>
+    internal Attached<UpdateStamp> Update { get; init; }
 }
 
 /// <summary>An event of a stream. An aggregate's <c>Apply</c> method can take it as a second parameter.</summary>

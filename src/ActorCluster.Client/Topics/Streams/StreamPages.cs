@@ -70,17 +70,16 @@ internal sealed class StreamPages(ClusterCalls calls)
         PageOf(await calls.GetAsync(path, cancellation, level).ConfigureAwait(false));
 
     /// <summary>The first page of a stream, which begins after the cached state or the snapshot if the stream has that.</summary>
-    public Task<StreamResponse> ReadFirstAsync(
-        string topic, WantedStream wanted, SnapshotName? snapshot, ReadLevel? level, CancellationToken cancellation)
+    public Task<StreamResponse> ReadFirstAsync(string topic, WantedStream wanted, SnapshotName? snapshot, CancellationToken cancellation)
     {
         var path = PathOf(topic, wanted.Key) + snapshot?.Query;
         if (path.Length > ApiRequest.MaxPathLength)
         {
             // This fails, as any later page would. So no aggregate begins under such a key.
-            return ReadAsync(path, level, cancellation);
+            return ReadAsync(path, level: null, cancellation);
         }
 
-        return new Attempts(calls.For(level), Repetition.Read).RunAsync(AskAsync, cancellation);
+        return new Attempts(calls.For(level: null), Repetition.Read).RunAsync(AskAsync, cancellation);
 
         async Task<StreamResponse> AskAsync(NodeCalls node)
         {
@@ -91,7 +90,7 @@ internal sealed class StreamPages(ClusterCalls calls)
                 request.ClaimMs = (int)claim.TotalMilliseconds;
             }
 
-            var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, level, cancellation)
+            var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, null, cancellation)
                 .ConfigureAwait(false);
             return PageOf(response.Streams[0], response.LogId) with { ConfirmsCachedStates = response.ConfirmsCachedStates };
         }

@@ -7,16 +7,9 @@ using ActorCluster.Client.Wire.Commits;
 namespace ActorCluster.Client.Topics.Streams;
 
 /// <inheritdoc cref="IStreamsClient" />
-internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : IStreamsClient
+internal sealed class StreamsClient(ClusterCalls calls) : IStreamsClient
 {
     private readonly StreamPages _pages = new(calls);
-
-    public async Task<PublishedBatch> AppendAsync(
-        string topic, string key, long? expectedVersion, IEnumerable<object> events, CancellationToken cancellationToken = default)
-    {
-        var batch = StreamEvents.BatchOf(topic, key, expectedVersion, events);
-        return (await topics.PublishAllAsync([batch], cancellationToken).ConfigureAwait(false))[0];
-    }
 
     public IAsyncEnumerable<StreamEvent> ReadAsync(
         string topic, string key, long? fromVersion = null, bool backwards = false, ReadLevel? level = null,
@@ -48,58 +41,14 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         return new AggregateStore<T>(calls, this, topic);
     }
 
-    public async Task<LoadedStream<T>> LoadAsync<T>(
-        string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
-        where T : class, new()
-    {
-        AggregateGuard.CheckUse<T>(calls, topic);
-        var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { Level = level };
-        return OrNew(await loader.LoadCurrentAsync(cancellationToken).ConfigureAwait(false));
-    }
-
-    public async Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
-        where T : class, new() => OrNew(await Of<T>(topic).LoadAtAsync(key, version, cancellationToken).ConfigureAwait(false));
-
-    public async Task<LoadedStream<T>> LoadAtAsync<T>(
-        string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
-        where T : class, new() => OrNew(await Of<T>(topic).LoadAtAsync(key, time, cancellationToken).ConfigureAwait(false));
-
-    public async Task<LoadedStream<T>> UpdateAsync<T>(
-        string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
-        where T : class, new()
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        var updating = Of<T>(topic).UpdateAsync(key, state => decide(state ?? new()), cancellationToken);
-        return OrNew(await updating.ConfigureAwait(false));
-    }
-
-    public async Task<LoadedStream<T>> UpdateAsync<T>(
-        string topic, string key, string requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
-        where T : class, new()
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        var updating = Of<T>(topic).UpdateAsync(key, requestId, state => decide(state ?? new()), cancellationToken);
-        return OrNew(await updating.ConfigureAwait(false));
-    }
-
     public async Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default)
     {
         var handler = HandlerLoads.In(calls.Space);
-        if (calls.State.Get<HandlerLoads.Rules>().RefusesOwnErasure)
-        {
-            handler?.RefuseOwnStream(topic, key);
-        }
-
+        handler?.RefuseOwnStream(topic, key);
         handler?.Forget(topic, key);
         var request = new ApiRequest(HttpMethod.Delete, StreamPages.PathOf(topic, key));
         var response = await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
-        var erased = response.GetProperty("erased").GetInt64();
-        if (erased > 0)
-        {
-            handler?.NoteErasure(topic, key);
-        }
-
-        return erased;
+        return response.GetProperty("erased").GetInt64();
     }
 
     public async Task<ForgetResult> ForgetAsync(
@@ -121,8 +70,4 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         var ids = workflowIds?.Select(id => EventWire.Checked(id)) ?? [];
         return new() { Topic = EventWire.Checked(topic), Key = EventWire.Checked(key), WorkflowIds = { ids } };
     }
-
-    private static LoadedStream<T> OrNew<T>(LoadedStream<T?> loaded)
-        where T : class, new() =>
-        new(loaded.Topic, loaded.Key, loaded.Version, loaded.State ?? new()) { Origin = loaded.Origin, Source = loaded.Source };
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
@@ -96,11 +97,11 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
     {
         var kept = KeptOf(instance);
 
-        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn, and with the new defaults
-        // for unreadable signals. One with later defaults than the instance must know which values are the instance's.
+        // A worker that keeps histories looks for a cancellation and for unreadable signals in the history before the SDK gets the turn.
+        // If its defaults are later than the instance's, it must also know which values are the instance's.
         var defaults = instance.DefaultsOn(worker, id => WorkflowRows.Instance(rows, id));
-        var readsHistory = Kept is not null && (instance.Cancel != CancelStage.None || defaults > 0);
-        var mayStream = StreamsHistory && !readsHistory && defaults >= worker.Defaults;
+        var isSearched = instance.Cancel != CancelStage.None || !new EarlierInstanceRules(defaults).HasUnwatchedCode;
+        var mayStream = StreamsHistory && (Kept is null || (!isSearched && defaults >= worker.Defaults));
         var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes && !WaitsForState(rows, instance);
         List<WorkflowEvent> unread = [Turn.StartOf(lease), .. instance.Inbox.Peek(rows).Take(lease.Messages)];
         return new(lease.Token, WorkKind.Turn, instance.Id, instance.ExecutionId, unread)

@@ -1,4 +1,3 @@
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
@@ -91,15 +90,11 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, NewDefaults defaults, ILogger log)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, ILogger log)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
-        if (defaults.RequiresEachEvent)
-        {
-            mistakes.AddRange(entities.SelectMany(entity => PassedOverBy(entity.ClrType)));
-        }
-
+        mistakes.AddRange(entities.SelectMany(entity => PassedOverBy(entity.ClrType)));
         if (entities.Count == 0)
         {
             mistakes.Add($"{db.GetType().Name} has no aggregate's table: call model.AggregateTable<YourAggregate>() in OnModelCreating");

@@ -32,7 +32,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     public override TimeSpan StuckTimeout => TimeSpan.FromSeconds(20);
 
     public override TableVersion? CodeVersion =>
-        Defaults.OrdersCodeVersions && build.Version is { } version ? new(Guid.Empty, version, Tag, CanWrite: false) : null;
+        build.Version is { } version ? new(Guid.Empty, version, Tag, CanWrite: false) : null;
 
     private long Tag => build.TagOf<T>(Calls.Values);
 
@@ -123,7 +123,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         }
 
         var parked = ParkedSet.Of(progress.Parked > 0 ? await ReadParkedAsync(cancellation) : [], progress.UndecidedThrough);
-        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db, Defaults)));
+        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db)));
         return new AggregateRun<T>(this, new(this, writer, progress, parked));
     }
 

@@ -13,13 +13,13 @@ internal static class RowFaults
     private static readonly int[] SqliteRowCodes = [18, 19, 20];
 
     /// <summary>An error that is not the database's comes from the row's values, such as a converter's.</summary>
-    public static bool ConcernsRow(Exception failure, bool isUnknownOutage)
+    public static bool ConcernsRow(Exception failure)
     {
         for (var cause = failure; cause is not null; cause = cause.InnerException)
         {
             var isOutage = cause is IOException or SocketException or TimeoutException or OperationCanceledException or OutOfMemoryException
                 or ObjectDisposedException;
-            if (isOutage || (cause is DbException refusal && !IsAboutValues(refusal, isUnknownOutage)))
+            if (isOutage || (cause is DbException refusal && !IsAboutValues(refusal)))
             {
                 return false;
             }
@@ -28,7 +28,7 @@ internal static class RowFaults
         return true;
     }
 
-    private static bool IsAboutValues(DbException refusal, bool isUnknownOutage)
+    private static bool IsAboutValues(DbException refusal)
     {
         // The package does not reference the provider, whose exception has no SQLSTATE.
         if (refusal.GetType().GetProperty("SqliteErrorCode")?.GetValue(refusal) is int code)
@@ -36,6 +36,6 @@ internal static class RowFaults
             return SqliteRowCodes.Contains(code);
         }
 
-        return !refusal.IsTransient && (refusal.SqlState is { Length: 5 } state ? RowStates.Contains(state[..2]) : !isUnknownOutage);
+        return !refusal.IsTransient && refusal.SqlState is { Length: 5 } state && RowStates.Contains(state[..2]);
     }
 }

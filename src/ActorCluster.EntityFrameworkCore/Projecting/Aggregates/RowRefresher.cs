@@ -9,7 +9,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>Some outdated rows, and the progress that the table has made once they are written.</summary>
 internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
 {
-    public long StartedAt { get; } = LoadSource.Stamp();
+    public long StartedAt { get; } = UpdateStamp.Now();
 
     /// <summary>The batch that has outdated the rows; null for background work.</summary>
     public IReadOnlyList<Event>? Events { get; init; }

@@ -1,4 +1,3 @@
-using ActorCluster.Client.Hosting.Services;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -6,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Writes the rows of some streams, in the caller's transaction.</summary>
-internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql, NewDefaults defaults)
+internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
     where T : class
 {
     private const string Savepoint = "actorcluster_rows";
@@ -16,8 +15,7 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql, NewDefaults 
     /// <summary>Whether the rows pass through <c>SaveChanges</c>, and so through the application's code.</summary>
     public bool UsesSaveChanges => sql is null;
 
-    public static RowWriter<T> For(DbContext db, NewDefaults defaults) =>
-        new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()), defaults);
+    public static RowWriter<T> For(DbContext db) => new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()));
 
     /// <summary>Writes all rows, or throws.</summary>
     public async Task WriteAsync(DbContext db, List<StreamRow> rows, CancellationToken cancellation)
@@ -56,7 +54,7 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql, NewDefaults 
         {
             await StoreAsync(db, rows, replaces: false, cancellation);
         }
-        catch (Exception cause) when (RowFaults.ConcernsRow(cause, defaults.TakesUnknownErrorsForOutages))
+        catch (Exception cause) when (RowFaults.ConcernsRow(cause))
         {
             refusal = cause;
             db.ChangeTracker.Clear();

@@ -43,7 +43,7 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
         {
             _guard = new(db.TypeOf<T>());
             await _comparison.SkipUnmigratedAsync(db, run.Cancellation);
-            return RowWriter<T>.For(db, table.Defaults).UsesSaveChanges;
+            return RowWriter<T>.For(db).UsesSaveChanges;
         });
         await _streams.RunAsync(CompareAsync);
 
@@ -112,7 +112,7 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
                 return await new LoadedComparison<T>(db).ReviewAsync(compared, run.Cancellation);
             });
         }
-        catch (Exception cause) when (RowFaults.ConcernsRow(cause, isUnknownOutage: true))
+        catch (Exception cause) when (RowFaults.ConcernsRow(cause))
         {
             if (rows is [var only])
             {

@@ -67,7 +67,7 @@ internal static class ServiceCommand
         PrintLines([$"service {service.Name} of space {service.Space}: {service.State}", .. service.Names.Select(name => $"owns {name}")]);
         foreach (var instance in service.Instances)
         {
-            var versions = $"build {instance.Build}, packages {instance.Release}, defaults {instance.Defaults}";
+            var versions = $"build {instance.Build}, packages {instance.Release}";
             PrintLines([$"instance {instance.Id}: {instance.State}, {versions}, reported {instance.ReportAgeMs / 1000} s ago"]);
             Tables.Print(
                 ["part", "name", "cause", "problem"], instance.Parts,

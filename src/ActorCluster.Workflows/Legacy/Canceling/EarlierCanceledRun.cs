@@ -13,7 +13,7 @@ namespace ActorCluster.Workflows.Legacy.Canceling;
 /// </summary>
 /// <param name="sdk">The SDK's context.</param>
 /// <param name="recorded">The result of <see cref="StepsIn"/>.</param>
-internal sealed class EarlierCanceledRun(TaskOrchestrationContext sdk, List<string> recorded) : CanceledRun(sdk, new CancelExceptions())
+internal sealed class EarlierCanceledRun(TaskOrchestrationContext sdk, List<string> recorded) : CanceledRun(sdk)
 {
     /// <summary>As <see cref="StepsIn"/>, and empty if the node says that a notice which no worker has read is that release's.</summary>
     public static List<string>? StepsOf(P.OrchestratorRequest turn) =>

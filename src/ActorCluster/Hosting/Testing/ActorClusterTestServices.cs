@@ -1,4 +1,5 @@
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Hosting;
 using ActorCluster.Hosting.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,8 +12,9 @@ public static class ActorClusterTestServices
 {
     /// <summary>
     /// Replaces the application's cluster, embedded or remote, with one node that opens no port and whose data are deleted with the host.
-    /// Also replaces <see cref="TimeProvider"/>, and adds <see cref="ClusterTestClock"/>. Call it after the application's registrations.
-    /// In a test that <see cref="FaultMode"/> runs, the node injects that run's faults.
+    /// Also replaces <see cref="TimeProvider"/>, and adds <see cref="ClusterTestClock"/>. Call it after the application's registrations. A
+    /// host that needs a service's name and has none is called <c>test</c>. In a test that <see cref="FaultMode"/> runs, the node injects
+    /// that run's faults.
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="startTime">The time at which the clock starts; null for now.</param>
@@ -27,6 +29,12 @@ public static class ActorClusterTestServices
         else if (services.Any(service => service.ServiceType == typeof(ClientJson)))
         {
             services.AddClusterApi(provider => provider.GetRequiredService<ClusterNode>().CreateClient());
+        }
+
+        var hasWork = services.Any(service => service.ServiceType == typeof(IHostedWork));
+        if (hasWork && !services.Any(service => service.ServiceType == typeof(ServiceIdentity)))
+        {
+            services.AddActorClusterService("test");
         }
 
         var time = new TestTime(start);

@@ -22,8 +22,6 @@ public sealed class ClusterTestClock
     private readonly SemaphoreSlim _mutex = new(1);
     private readonly HashSet<string> _blocked = [];
     private Dictionary<string, long> _unfinishedSince = [];
-    private bool? _allowsStuck;
-    private bool? _allowsFailures;
 
     internal ClusterTestClock(TestTime time, IServiceProvider services) => (_time, _services) = (time, services);
 
@@ -38,24 +36,15 @@ public sealed class ClusterTestClock
 
     /// <summary>
     /// Whether a workflow may be stuck when a wait of this clock ends: parked, stalled, without matching code, or without a worker for a
-    /// step. Otherwise that wait throws <see cref="WorkflowStuckException"/>. It is false for a service with the defaults of 0.10.
+    /// step. Otherwise that wait throws <see cref="WorkflowStuckException"/>.
     /// </summary>
-    public bool AllowsStuckWorkflows
-    {
-        get => _allowsStuck ?? !NewDefaults.Of(_services).FailsTestsAtStuckWorkflows;
-        set => _allowsStuck = value;
-    }
+    public bool AllowsStuckWorkflows { get; set; }
 
     /// <summary>
     /// Whether a wait of this clock may end with a workflow that has failed with an undeclared exception, or with an event whose handler
-    /// has failed three times or has used up its attempts. Otherwise that wait throws <see cref="UnexpectedFailureException"/>. It is false
-    /// for a service with the defaults of 0.11.
+    /// has failed three times or has used up its attempts. Otherwise that wait throws <see cref="UnexpectedFailureException"/>.
     /// </summary>
-    public bool AllowsFailures
-    {
-        get => _allowsFailures ?? !NewDefaults.Of(_services).FailsTestsAtFailures;
-        set => _allowsFailures = value;
-    }
+    public bool AllowsFailures { get; set; }
 
     /// <summary>Waits until sagas, workflows, consumers, webhooks and read models of topics have done all work that is due now.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>

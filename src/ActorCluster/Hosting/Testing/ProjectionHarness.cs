@@ -1,6 +1,5 @@
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Testing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
@@ -66,11 +65,9 @@ public sealed class ProjectionHarness : IDisposable
     public void Apply(object data, string key = "", string? type = null, DateTimeOffset at = default)
     {
         var isKey = _model.Declaration.Source == ProjectionSource.Keys;
-        var isNamedByClass = (type ?? _model.Declaration.EventType) is null && TypeOf(data).Length > 0;
-        var headers = isNamedByClass ? ClassHeader.HeadersOf(data.GetType()) : new Dictionary<string, string>();
         type ??= _model.Declaration.EventType ?? (isKey ? "put" : TypeOf(data));
         var bytes = isKey && data is string text ? text : _model.Values.Write(data);
-        var next = new StoredEvent(_last.Next, at.ToUnixTimeMilliseconds(), type, key, bytes.Memory) { Headers = headers };
+        var next = new StoredEvent(_last.Next, at.ToUnixTimeMilliseconds(), type, key, bytes.Memory);
         _database.Write(() =>
         {
             Project(_versions.GetValueOrDefault(key), retracts: true, isDeleted: false);

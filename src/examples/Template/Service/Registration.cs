@@ -11,7 +11,7 @@ public static class Registration
 
     public static void AddOrders(this IServiceCollection services, string connectionString, bool isPostgres = false)
     {
-        services.AddActorClusterService("orders", ReleaseDefaults.V0_11,   // owns the names below, and reports how it does
+        services.AddActorClusterService("orders",   // owns the names below, and reports how it does
             service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30));
         services.AddAggregate<Order>().AddRefusal<OrderRefusedException>(status: 409);
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order

@@ -22,8 +22,8 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         {
             var onShort = await CountWorkAsync<T>(length: 10);
             Assert.Equal(onShort, await CountWorkAsync<T>(length: Tier.Pick(2_000, 10_000)));
-            Assert.Equal("ReadStreams Publish", onShort.Requests);
-            Assert.InRange(onShort.Applied, 2, 3);
+            Assert.Equal("Commit", onShort.Requests);
+            Assert.InRange(onShort.Applied, 1, 2);
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         using var other = NewInstance();
 
         await (erases ? other.Streams.EraseAsync(Topic, "k") : other.Topics.DeleteAsync(Topic));
-        await other.Streams.AppendAsync(Topic, "k", null, [new Rung(1), new Rung(1)]);
+        await other.AppendUncheckedAsync(Topic, "k", null, [new Rung(1), new Rung(1)]);
 
         List<int?> seen = [];
         await tills.UpdateAsync("k", till =>
@@ -82,13 +82,13 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         var streams = Cluster.InSpace(Topic).Streams;
         using var backup = new MemoryStream();
         await Cluster.InSpace(Topic).Backups.SaveAsync(backup);
-        await streams.AppendAsync("tills", "k", 0, [new Rung(100)]);
+        await Cluster.InSpace(Topic).AppendUncheckedAsync("tills", "k", 0, [new Rung(100)]);
         await streams.Of<Immutable>("tills").LoadAsync("k");
 
         await Cluster.Spaces.DeleteAsync(Topic);
         backup.Position = 0;
         await (isRestored ? Cluster.Spaces.RestoreAsync(Topic, backup) : Cluster.Spaces.CreateAsync(Topic));
-        await streams.AppendAsync("tills", "k", 0, [new Rung(1)]);
+        await Cluster.InSpace(Topic).AppendUncheckedAsync("tills", "k", 0, [new Rung(1)]);
 
         Assert.Equal(1, (await streams.Of<Immutable>("tills").LoadAsync("k")).State!.Cash);
     }
@@ -103,18 +103,17 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         using var client = route.NewClient();
         var tills = client.Streams.Of<Immutable>(Topic);
         var offset = (await Cluster.Streams.ReadAsync(Topic, "k").SingleAsync()).Offset;
-        var old = await tills.LoadAsync("k");
-        Assert.Equal(offset, (await successor.Cluster.Streams.AppendAsync(Topic, "k", 0, [new Rung(1)])).LastOffset);
+        await tills.LoadAsync("k");
+        Assert.Equal(offset, (await successor.Cluster.AppendUncheckedAsync(Topic, "k", 0, [new Rung(1)])).LastOffset);
 
         var midway = await Assert.ThrowsAsync<ActorClusterException>(() => tills.UpdateAsync("k", _ =>
         {
             route.SwitchTo(successor);
             return [new Rung(-50)];
         }));
-        var late = await Assert.ThrowsAsync<ActorClusterException>(() => client.CommitAsync(new AtomicCommit().Append(old, new Rung(-50))));
 
-        Assert.All([midway, late], refusal => Assert.Contains("restored", refusal.Message));
-        Assert.Equal(ErrorCodes.Invalid, late.Code);
+        Assert.Contains("restored", midway.Message);
+        Assert.Equal(ErrorCodes.Invalid, midway.Code);
         Assert.Equal(new Immutable("k", Cash: 1, Version: 1), (await tills.LoadAsync("k")).State);
     }
 
@@ -125,11 +124,10 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         var tills = host.Cluster.Streams.Of<Uncopyable>(Topic);
         for (var i = 0; i < 6; i++)
         {
-            await host.Cluster.Streams.AppendAsync(Topic, "k", i, [new Rung(1, new('x', 1 << 20))]);
+            await host.Cluster.AppendUncheckedAsync(Topic, "k", i, [new Rung(1, new('x', 1 << 20))]);
         }
 
         var updates = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => tills.UpdateAsync("k", till => [new Rung(till!.Cash)])));
-        await host.Cluster.CommitAsync(new AtomicCommit().Append(await tills.LoadAsync("k"), new Rung(1)));
 
         Assert.Equal([12, 24, 48], updates.Select(each => each.State!.Cash).Order());
         Assert.Equal(0, ((ActorClusterClient)host.Cluster).Calls.State.Get<AggregateCache>().Bytes);
@@ -150,7 +148,8 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         await tills.UpdateAsync("busy", _ => [new Rung(1)]);
         foreach (var keys in Enumerable.Range(0, streams).Select(number => $"{number}").Chunk(500))
         {
-            await host.Cluster.Topics.PublishAsync("tills", [.. keys.Select(key => NewEvent.For(key, new Rung(1)))]);
+            NewEvent[] events = [.. keys.Select(key => NewEvent.For(key, new Rung(1)))];
+            await host.Cluster.Topics.PublishAllAsync([new("tills", events) { IsUnchecked = true }]);
             await new TableLoads<Counted>(calls, "tills").LoadAsync([.. keys], isCached: true, CancellationToken.None);
             await tills.LoadAsync("busy");
             Assert.InRange(calls.State.Get<AggregateCache>().Bytes, 1, cacheBytes);
@@ -165,8 +164,8 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         where T : class, ITill
     {
         var key = $"{typeof(T).Name}-{length}";
-        await Cluster.Streams.AppendAsync(Topic, key, 0, Enumerable.Repeat(new Rung(1), length / 2));
-        await Cluster.Streams.AppendAsync(Topic, key, null, Enumerable.Repeat(new Rung(1), length / 2));
+        await Cluster.AppendUncheckedAsync(Topic, key, 0, Enumerable.Repeat(new Rung(1), length / 2));
+        await Cluster.AppendUncheckedAsync(Topic, key, null, Enumerable.Repeat(new Rung(1), length / 2));
         var requests = new RecordedRequests(Fixture.Host);
         using var client = requests.NewClient();
         var tills = client.Streams.Of<T>(Topic);

@@ -13,11 +13,9 @@ public sealed class CachedDecisionTests : ProductHost
 {
     private RecordedRequests Requests => field ??= new(Host);
 
-    private ActorClusterClient Own => field ??= WithNewDefaults(Requests.NewClient());
+    private ActorClusterClient Own => field ??= Requests.NewClient();
 
     private IAggregateStore<Product> Store => Own.Streams.Of<Product>();
-
-    protected override ReleaseDefaults Defaults => ReleaseDefaults.V0_11;
 
     [Theory]
     [InlineData("store")]
@@ -64,7 +62,7 @@ public sealed class CachedDecisionTests : ProductHost
     [InlineData("commit")]
     public async Task Neither_a_refusal_nor_an_outcome_without_events_comes_from_the_cache(string way)
     {
-        using var idle = WithNewDefaults(NewInstance());
+        using var idle = NewInstance();
         await Store.UpdateAsync("cup", Product.Add(1));
         await UpdateAsync(idle, "store", Product.Add(1));
         await AddElsewhereAsync(("cup", 8));
@@ -83,9 +81,9 @@ public sealed class CachedDecisionTests : ProductHost
     [InlineData("commit", "restored")]
     public async Task A_cached_state_does_not_look_current_in_a_stream_that_has_begun_anew(string way, string fate)
     {
-        await using var successor = await ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("shop", Defaults));
+        await using var successor = await ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("shop"));
         using var route = new SwitchedRequests(Host);
-        using var client = WithNewDefaults(route.NewClient());
+        using var client = route.NewClient();
         await UpdateAsync(client, "store", Product.Add(100));
         var cluster = fate == "restored" ? successor.Cluster : Cluster;
         switch (fate)
@@ -145,7 +143,7 @@ public sealed class CachedDecisionTests : ProductHost
     {
         await using var earlier = await ActorClusterTestHost.StartAsync();
         using var route = new SwitchedRequests(Host);
-        using var client = WithNewDefaults(route.NewClient());
+        using var client = route.NewClient();
         var store = client.Streams.Of<Product>().ExpectingNew();
         await store.UpdateAsync("cup", Product.Add(1));
         route.SwitchTo(earlier);
@@ -204,7 +202,7 @@ public sealed class CachedDecisionTests : ProductHost
     [Fact]
     public async Task A_request_and_a_message_ID_that_the_cache_has_not_seen_are_not_applied_again()
     {
-        using var other = WithNewDefaults(NewInstance());
+        using var other = NewInstance();
         NewEvent[] delivery = [NewEvent.For("plate", new Stocked(1)) with { MessageId = "delivery" }];
         await Store.UpdateAsync("cup", Product.Add(1));
         await other.Streams.Of<Product>().UpdateAsync("plate", _ => delivery);
@@ -236,7 +234,7 @@ public sealed class CachedDecisionTests : ProductHost
         {
             Responding = name => name == "Commit" && ++commits == 1 ? throw new HttpRequestException("lost") : Task.CompletedTask,
         };
-        using var client = WithNewDefaults(lossy.NewClient());
+        using var client = lossy.NewClient();
         await UpdateAsync(client, "store", Product.Add(100));
         if (hasBegunAnew)
         {
@@ -282,17 +280,6 @@ public sealed class CachedDecisionTests : ProductHost
     }
 
     [Fact]
-    public async Task A_client_reads_first_without_the_defaults()
-    {
-        var route = new RecordedRequests(Host);
-        using var plain = route.NewClient();
-        await plain.Streams.Of<Product>().ExpectingNew().UpdateAsync("cup", Product.Add(1));
-        await plain.Streams.Of<Product>().ExpectingNew().UpdateAsync("cup", Product.Add(1));
-
-        Assert.Equal(["ReadStreams", "Publish", "ReadStreams", "Publish"], route.Names);
-    }
-
-    [Fact]
     public async Task A_host_with_the_defaults_decides_on_its_cache_first()
     {
         await Products.UpdateAsync("cup", Product.Add(1));
@@ -306,13 +293,6 @@ public sealed class CachedDecisionTests : ProductHost
         });
 
         Assert.Equal([1, 2], seen);
-    }
-
-    internal static ActorClusterClient WithNewDefaults(ActorClusterClient client)
-    {
-        UnreadStates.Of(client.Calls).AreOn = true;
-        client.Calls.State.Get<Refusals>().AreRequired = true;
-        return client;
     }
 
     private static async Task<int?> UpdateAsync(IActorCluster cluster, string way, Func<Product?, object[]> decide) => way == "store"

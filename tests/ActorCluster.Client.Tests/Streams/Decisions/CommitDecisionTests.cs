@@ -39,15 +39,15 @@ public sealed class CommitDecisionTests : ProductHost
     }
 
     [Fact]
-    public async Task An_event_that_Apply_rejects_is_not_added()
+    public async Task An_event_that_Apply_rejects_stores_nothing_of_its_commit()
     {
-        await Cluster.CommitAsync(async commit =>
+        await Assert.ThrowsAsync<ArgumentException>(() => Cluster.CommitAsync(async commit =>
         {
             await commit.UpdateAsync("cup", Product.Add(1));
-            await Assert.ThrowsAsync<ArgumentException>(() => commit.UpdateAsync("cup", Product.Add(0)));
-        });
+            await commit.UpdateAsync("cup", Product.Add(0));
+        }));
 
-        Assert.Equal(1, (await Products.LoadAsync("cup")).Version);
+        Assert.Equal(0, (await Products.LoadAsync("cup")).Version);
     }
 
     [Theory]
@@ -197,15 +197,13 @@ public sealed class CommitDecisionTests : ProductHost
         Script = async wish =>
         {
             Interlocked.Increment(ref runs);
-            try
-            {
-                await wish.Commit.UpdateAsync(wish.Data.Product, Product.Take(1));
-                await wish.Commit.UpdateAsync("sold", Product.Add(1));
-            }
-            catch (SoldOutException)
+            if ((await wish.Commit.TryUpdateAsync(wish.Data.Product, Product.Take(1))).IsRefused)
             {
                 wish.Commit.Put($"refused/{wish.Key}", "");
+                return;
             }
+
+            await wish.Commit.UpdateAsync("sold", Product.Add(1));
         };
 
         Assert.Equal(0, await WishAsync(times: 100));
@@ -219,7 +217,7 @@ public sealed class CommitDecisionTests : ProductHost
         var deciding = new TaskCompletionSource();
         using var mayEnd = new ManualResetEventSlim();
 
-        var mistake = await Assert.ThrowsAsync<InvalidOperationException>(() => Cluster.CommitAsync(commit =>
+        var mistake = await Assert.ThrowsAnyAsync<InvalidOperationException>(() => Cluster.CommitAsync(commit =>
         {
             _ = Task.Run(() => commit.Put("key", "").UpdateAsync<Product>("cup", _ =>
             {

@@ -7,8 +7,6 @@ namespace ActorCluster.Tests.Client.Streams.Decisions;
 
 public sealed class DeclaredRefusalTests : ProductHost
 {
-    protected override ReleaseDefaults Defaults => ReleaseDefaults.V0_11;
-
     [Theory]
     [InlineData("caught")]
     [InlineData("not awaited")]

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Hosting;
 using Xunit;
@@ -10,8 +10,6 @@ namespace ActorCluster.Tests.Client.Streams.Decisions;
 public sealed class FalseRefusalTests : ProductHost
 {
     private readonly ActorClusterException _denied = new(ErrorCodes.PermissionDenied, "no permission");
-
-    protected override ReleaseDefaults Defaults => ReleaseDefaults.V0_11;
 
     [Fact]
     public async Task A_refusal_that_cannot_be_confirmed_is_not_thrown()
@@ -75,18 +73,12 @@ public sealed class FalseRefusalTests : ProductHost
     public void A_subclass_of_a_declared_refusal_is_one() =>
         Assert.NotNull(Declaring<ArithmeticException>().Find(new OverflowException()));
 
-    [Theory]
-    [InlineData("host")]
-    [InlineData("workflow")]
-    public async Task A_caught_refusal_dooms_no_commit_under_earlier_defaults(string whose)
+    [Fact]
+    public async Task A_caught_refusal_dooms_no_commit_in_the_flow_of_a_workflow_with_earlier_defaults()
     {
-        using var earlier = NewInstance();
-        if (whose == "workflow")
-        {
-            AppendGuard.BeginWork(GuardLevel.Registered);
-        }
+        EarlierDefaults.OfFlow = new(10);
 
-        await (whose == "host" ? earlier : Cluster).CommitAsync(async commit =>
+        await Cluster.CommitAsync(async commit =>
         {
             await Record.ExceptionAsync(() => commit.UpdateAsync("cup", Product.Take(1)));
             await commit.UpdateAsync("backorders", Product.Add(1));

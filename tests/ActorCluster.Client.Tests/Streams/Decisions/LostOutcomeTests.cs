@@ -20,7 +20,7 @@ public sealed class LostOutcomeTests : ProductHost
             await wish.Commit.UpdateAsync("cup", Product.Add(1000));
             if (Interlocked.Increment(ref _runs) <= 100)
             {
-                await other.Streams.Of<Product>().UpdateAsync("cup", Product.Add(1));
+                await other.Streams.Of<Product>().UpdateAsync("cup", $"race {_runs}", Product.Add(1));
             }
 
             if (_runs == 100)

@@ -15,12 +15,10 @@ public abstract class ProductHost : IAsyncLifetime
 
     protected IAggregateStore<Product> Products => Host.Services.GetRequiredService<IAggregateStore<Product>>();
 
-    protected virtual ReleaseDefaults Defaults => ReleaseDefaults.V0_10;
-
     protected Func<TopicEvent<Wished>, Task> Script { get; set; } = _ => Task.CompletedTask;
 
     public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services => services
-        .AddActorClusterService("shop", Defaults)
+        .AddActorClusterService("shop")
         .AddRefusal<SoldOutException>()
         .AddAggregate<Product>()
         .AddSingleton(this)
@@ -32,7 +30,7 @@ public abstract class ProductHost : IAsyncLifetime
 
     public async Task DisposeAsync() => await Host.DisposeAsync();
 
-    /// <summary>A client without the defaults, and with a cache and queues of its own, as another instance has.</summary>
+    /// <summary>A client with a cache and queues of its own, as another instance has.</summary>
     protected ActorClusterClient NewInstance() => Host.Services.GetRequiredService<ClusterNode>().CreateClient();
 
     /// <summary>Changes products in one commit of another caller, whatever the calling flow is doing.</summary>

@@ -7,17 +7,15 @@ namespace ActorCluster.Tests.Client.Streams.Decisions;
 
 public sealed class RepeatedDecisionTests
 {
-    [Theory]
-    [InlineData(ReleaseDefaults.V0_11, 2)]
-    [InlineData(ReleaseDefaults.V0_10, 1)]
-    public async Task Fault_mode_runs_a_decision_twice_under_some_seeds_and_stores_its_events_once(ReleaseDefaults defaults, int mostRuns)
+    [Fact]
+    public async Task Fault_mode_runs_a_decision_twice_under_some_seeds_and_stores_its_events_once()
     {
         List<(int InStore, int InCommit)> runs = [];
         foreach (var seed in Tier.Seeds(1, 4))
         {
             await FaultMode.RunSeedAsync(seed, async faults =>
             {
-                await using var host = await ActorClusterTestHost.StartAsync(services => services.AddActorClusterService("shop", defaults));
+                await using var host = await ActorClusterTestHost.StartAsync();
                 var inStore = 0;
                 var inCommit = 0;
 
@@ -31,6 +29,6 @@ public sealed class RepeatedDecisionTests
             });
         }
 
-        Assert.Equal((mostRuns, mostRuns), (runs.Max(each => each.InStore), runs.Max(each => each.InCommit)));
+        Assert.Equal((2, 2), (runs.Max(each => each.InStore), runs.Max(each => each.InCommit)));
     }
 }

@@ -1,14 +1,11 @@
 using ActorCluster.Client;
-using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Tests.Harness;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Decisions;
 
-/// <summary>No aggregate is registered here.</summary>
+/// <summary>No aggregate is registered here, and the host names no service.</summary>
 public sealed class SideDoorTests
 {
     private static readonly Dictionary<string, (string Mistake, Func<IActorCluster, Task> Run)> Doors = new()
@@ -28,15 +25,13 @@ public sealed class SideDoorTests
         ["ID to forget"] = ("a GuestId is not the ID", cluster => cluster.CommitAsync(new AtomicCommit().Forget<Seat>(new GuestId(1)))),
     };
 
-    private readonly RecordedLog _log = new();
-
     [Topic("seats")]
     private interface ISeatEvent;
 
     [Fact]
-    public async Task The_defaults_of_0_11_refuse_each_and_store_nothing()
+    public async Task Each_is_refused_and_stores_nothing()
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_11);
+        await using var host = await StartAsync();
 
         await Assert.AllAsync(Doors, async door => Assert.Contains(
             door.Value.Mistake, (await Assert.ThrowsAnyAsync<InvalidOperationException>(() => door.Value.Run(host.Cluster))).Message));
@@ -45,25 +40,10 @@ public sealed class SideDoorTests
         Assert.Equal(["Opened"], await host.Cluster.Topics.ReadAsync("seats").Select(each => each.Type).ToListAsync());
     }
 
-    [Theory]
-    [InlineData(ReleaseDefaults.V0_10, 1)]
-    [InlineData(ReleaseDefaults.V0_9, 0)]
-    public async Task Earlier_defaults_let_each_pass_and_those_of_0_10_warn_once(ReleaseDefaults defaults, int warnings)
-    {
-        await using var host = await StartAsync(defaults);
-
-        foreach (var (_, run) in Doors.Values)
-        {
-            await run(host.Cluster);
-        }
-
-        Assert.All(Doors.Values, door => Assert.Equal(warnings, _log.Lines.Count(line => line.Contains(door.Mistake))));
-    }
-
     [Fact]
     public async Task An_override_an_own_ID_a_key_and_an_unchecked_batch_pass()
     {
-        await using var host = await StartAsync(ReleaseDefaults.V0_11);
+        await using var host = await StartAsync();
         var seats = host.Cluster.Streams.Of<Seat>();
 
         await seats.UpdateAsync(new SeatId(1), _ => [new Issued()]);
@@ -78,10 +58,9 @@ public sealed class SideDoorTests
     }
 
     /// <summary>The host has used one class as the aggregate of the topic.</summary>
-    private async Task<ActorClusterTestHost> StartAsync(ReleaseDefaults defaults)
+    private async Task<ActorClusterTestHost> StartAsync()
     {
-        var host = await ActorClusterTestHost.StartAsync(
-            services => services.AddActorClusterService("theater", defaults).AddSingleton<ILoggerProvider>(_log));
+        var host = await ActorClusterTestHost.StartAsync();
         await host.Cluster.CommitAsync(commit => commit.UpdateAsync<Seat>("1", _ => [new Opened()]));
         return host;
     }

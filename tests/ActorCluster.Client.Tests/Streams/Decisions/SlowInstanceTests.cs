@@ -21,7 +21,6 @@ public sealed class SlowInstanceTests
         if (skipsReads)
         {
             Assert.True(await cluster.Nodes[0].Replica.Formats.CanUseAsync(LogFormat.DeclaredOutcomes, default));
-            CachedDecisionTests.WithNewDefaults(fast);
         }
 
         var appended = new TaskCompletionSource();

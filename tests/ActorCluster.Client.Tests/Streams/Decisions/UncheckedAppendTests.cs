@@ -11,13 +11,11 @@ public sealed class UncheckedAppendTests : ProductHost
     {
         ["publish"] = ("UpdateAsync<Product>", cluster => cluster.Topics.PublishAsync("cup", new Stocked(1))),
         ["raw"] = ("UpdateAsync<Product>", cluster => cluster.Topics.PublishAsync("products", new NewEvent("Stocked", "cup", "{}"))),
-        ["append"] = ("UpdateAsync<Product>", cluster => cluster.Streams.AppendAsync("products", "cup", null, [new Stocked(1)])),
         ["commit"] = ("UpdateAsync<Product>", cluster => cluster.CommitAsync(new AtomicCommit().Publish("cup", new Stocked(1)))),
         ["function"] = ("UpdateAsync<Product>", cluster => cluster.CommitAsync(async commit => commit.Publish("cup", new Stocked(1)))),
         ["topic"] = ("topic 'wishes'", cluster => cluster.Topics.PublishAsync("whishes", "cup", new Wished("cup"))),
         ["store"] = ("topic 'products'", cluster => cluster.Streams.Of<Product>("produtcs").UpdateAsync("cup", Product.Add(1))),
         ["topic as key"] = ("UpdateAsync<Product>", cluster => cluster.Topics.PublishAsync("products", new Stocked(1))),
-        ["two loads"] = ("loaded twice", AppendToTwoLoadsAsync),
     };
 
     [Topic("doors")]
@@ -27,7 +25,7 @@ public sealed class UncheckedAppendTests : ProductHost
 
     [Theory]
     [MemberData(nameof(Ways))]
-    public async Task An_unchecked_way_is_refused_only_with_the_new_defaults(string way)
+    public async Task An_unchecked_way_is_refused_also_by_a_client_without_a_host(string way)
     {
         var (fix, call) = s_ways[way];
         await Products.UpdateAsync("cup", Product.Add(5));
@@ -35,18 +33,18 @@ public sealed class UncheckedAppendTests : ProductHost
         Assert.Contains(fix, (await Assert.ThrowsAsync<InvalidOperationException>(() => call(Cluster))).Message);
         Assert.Equal(1, (await Products.LoadAsync("cup")).Version);
 
-        using var earlier = NewInstance();
-        await call(earlier);
+        using var other = NewInstance();
+        await other.Streams.Of<Product>().LoadAsync("cup");
+        Assert.Contains(fix, (await Assert.ThrowsAnyAsync<InvalidOperationException>(() => call(other))).Message);
     }
 
     [Fact]
-    public async Task The_way_out_delayed_events_and_an_append_to_one_load_stay_allowed()
+    public async Task A_batch_that_names_its_risk_is_allowed()
     {
-        await Cluster.CommitAsync(new AtomicCommit().Append(await Products.LoadAsync("cup"), new Stocked(1)));
+        await Products.UpdateAsync("cup", Product.Add(1));
         await Cluster.Topics.PublishAllAsync([new("products", [NewEvent.For("cup", new Stocked(10))]) { IsUnchecked = true }]);
-        await Cluster.Topics.PublishLaterAsync("cup", new Stocked(100), TimeSpan.FromMinutes(1));
-        await Host.Clock.AdvanceAsync(TimeSpan.FromMinutes(2));
-        Assert.Equal(111, await LeftAsync("cup"));
+
+        Assert.Equal(11, await LeftAsync("cup"));
     }
 
     [Theory]
@@ -71,29 +69,19 @@ public sealed class UncheckedAppendTests : ProductHost
     [Fact]
     public async Task An_aggregate_must_take_each_event_or_ignore_it()
     {
-        var mistakes = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync<SloppyDoor>(ReleaseDefaults.V0_10));
+        var mistakes = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync<SloppyDoor>());
 
         Assert.Contains("SloppyDoor takes no Shut", mistakes.Message);
         Assert.Contains("SloppyDoor takes no Knocked", mistakes.Message);
-        await StartAsync<SloppyDoor>(ReleaseDefaults.V0_9);
-        await StartAsync<DeafDoor>(ReleaseDefaults.V0_10);
-        var odd = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync<OddDoor>(ReleaseDefaults.V0_9));
+        await StartAsync<DeafDoor>();
+        var odd = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync<OddDoor>());
         Assert.Contains("ignores Wished", odd.Message);
     }
 
-    private static async Task StartAsync<T>(ReleaseDefaults defaults)
+    private static async Task StartAsync<T>()
         where T : class
     {
-        await using var host = await ActorClusterTestHost.StartAsync(services =>
-            services.AddActorClusterService("doors", defaults).AddAggregate<T>());
-    }
-
-    private static async Task AppendToTwoLoadsAsync(IActorCluster cluster)
-    {
-        var products = cluster.Streams.Of<Product>();
-        await cluster.CommitAsync(new AtomicCommit()
-            .Append(await products.LoadAsync("cup"), new Stocked(-4))
-            .Append(await products.LoadAsync("cup"), new Stocked(-4)));
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddAggregate<T>());
     }
 
     private sealed record Built : IDoorEvent;

@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Spaces;
 using ActorCluster.Tests.Client;
+using ActorCluster.Tests.Harness;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 
@@ -48,13 +49,13 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
         var shop = live.Client.InSpace("shop");
         foreach (var key in new[] { "handled", "begun again", "waiting" })
         {
-            await shop.Streams.AppendAsync("orders", key, 0, [NewEvent.Of("old", key, new { n = 1 })]);
+            await shop.AppendUncheckedAsync("orders", key, 0, [NewEvent.Of("old", key, new { n = 1 })]);
         }
 
         await Eventually.HoldsAsync("the read model has the events", () => CountsAsync(3));
         await shop.Topics.ConfigureGroupAsync("orders", "billing", new(), TopicStart.Offset(3));
         await shop.Topics.DeleteAsync("orders");
-        await shop.Streams.AppendAsync("orders", "begun again", 0, [NewEvent.Of("new", "begun again", new { n = 1 })]);
+        await shop.AppendUncheckedAsync("orders", "begun again", 0, [NewEvent.Of("new", "begun again", new { n = 1 })]);
         await WhenArchivedAsync(live);
         var history = JsonElement.Parse(await RunAsync(0, "list", "-o", "json")).GetProperty("histories")[1];
         var before = $"{history.GetProperty("operations").EnumerateArray().Single().GetProperty("indexBefore")}";
@@ -156,7 +157,7 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
     {
         var live = await StartWithShopAsync(settings: "every = 5m");
         await OrderAsync(live, "archived");
-        await live.Client.InSpace("shop").Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
+        await live.Client.InSpace("shop").AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
         await WhenArchivedAsync(live);
         await live.Client.InSpace("shop").Streams.EraseAsync("people", "ann");
         await Eventually.HoldsAsync("the erasure is archived", async () => (await RunAsync(0, "list")).Contains("erase a stream"));
@@ -207,7 +208,7 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
     {
         var live = await StartWithShopAsync();
         var node = live.Nodes[0];
-        await live.Client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
+        await live.Client.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
         await WhenArchivedAsync(live);
         var beforeErasure = $"{node.Node.Replica.View.Machine.Applied.Index}";
         await BreakStoreAsync();

@@ -141,7 +141,7 @@ public sealed class ForgettingTests : ArchiveTestBase
     {
         var file = Path.Combine(Directory.CreateDirectory(Database).FullName, "people.db");
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterClient(endpoints).AddActorClusterService("people", ReleaseDefaults.V0_10)
+        builder.Services.AddActorClusterClient(endpoints).AddActorClusterService("people")
             .AddAggregate<Person>()
             .AddConsumer<Mail>("mail")
             .AddDbContext<PeopleDb>(db => db.UseSqlite($"Data Source={file};Pooling=false"))

@@ -18,7 +18,7 @@ internal static class Wallet
     public static async Task<int> RunAsync(string[] settings)
     {
         var builder = WebApplication.CreateBuilder(settings);
-        builder.Services.AddActorCluster().AddActorClusterService("wallet", ReleaseDefaults.V0_11);
+        builder.Services.AddActorCluster().AddActorClusterService("wallet");
         builder.Services.AddAggregate<Account>().AddConsumer<Cashier>("books").AddConsumer<Bookkeeper>("books");
         builder.Services.AddWorkflows(tasks => tasks.AddOrchestrator<Payout>().AddActivity<PayToBank>())
             .AddOrdinaryOutcome<PayoutDeclinedException>();

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Replication.Persistence;
+using ActorCluster.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;
@@ -14,7 +15,7 @@ public sealed class SpaceErasureTests
         await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
         await client.Spaces.CreateAsync("people");
         var streams = client.InSpace("people").Streams;
-        await streams.AppendAsync("accounts", "ann", 0, [NewEvent.Of("opened", "", "secret")]);
+        await client.InSpace("people").AppendUncheckedAsync("accounts", "ann", 0, [NewEvent.Of("opened", "", "secret")]);
         var folder = Assert.Single(SpaceCluster.FoldersOf(node, "people"));
 
         await streams.EraseAsync("accounts", "ann");

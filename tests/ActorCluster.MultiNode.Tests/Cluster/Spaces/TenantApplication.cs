@@ -26,7 +26,7 @@ internal sealed class TenantApplication(IHost host) : IAsyncDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         if (service is not null)
         {
-            builder.Services.AddActorClusterService(service, ReleaseDefaults.V0_10);
+            builder.Services.AddActorClusterService(service);
         }
 
         ShopDb.AddTo(builder.Services, $"Data Source={Path.Combine(folder, "shop.db")}")

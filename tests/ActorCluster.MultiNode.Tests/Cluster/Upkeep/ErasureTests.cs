@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Snapshots;
 using ActorCluster.Store;
+using ActorCluster.Tests.Harness;
 using ActorCluster.Upkeep;
 using Akka.Actor.Dsl;
 using Akka.Event;
@@ -21,10 +22,10 @@ public sealed class ErasureTests
         // Random text, because the store compresses its files.
         string[] secrets = [FilledCluster.Value(100)[1..60], FilledCluster.Value(101)[1..60]];
         NewEvent[] filed = [NewEvent.Of("small", "", secrets[0]), new("large", "", FilledCluster.Value(100))];
-        await client.Streams.AppendAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 5)]);
-        await client.Streams.AppendAsync("people", "bob", 0, [NewEvent.Of("kept", "", 1)]);
+        await client.AppendUncheckedAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 5)]);
+        await client.AppendUncheckedAsync("people", "bob", 0, [NewEvent.Of("kept", "", 1)]);
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Maintenance.SnapshotAsync()));
-        await client.Streams.AppendAsync("people", "ann", null, [NewEvent.Of("recent", "", secrets[1])]);
+        await client.AppendUncheckedAsync("people", "ann", null, [NewEvent.Of("recent", "", secrets[1])]);
         Assert.Contains(FilesWith(secrets[0]), file => file.EndsWith(".events", StringComparison.Ordinal));
         Assert.NotEmpty(FilesWith(secrets[1]));
 
@@ -114,7 +115,7 @@ public sealed class ErasureTests
         var node = cluster.Nodes[0].Node;
         var record = Path.Combine(node.Settings.DataDirectory, "erased");
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
-        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+        await client.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
 
         // The store deletes no file while a checkpoint is open.
         using (await node.Replica.InspectAsync(state => ((RocksStore)state.Store).Checkpoint()))
@@ -136,7 +137,7 @@ public sealed class ErasureTests
     {
         await using var served = await ServedNode.AloneAsync();
         await using var client = new ActorClusterClient(served.Client, ServedNode.Patience);
-        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+        await client.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
         Assert.True(await served.Node.Replica.Maintenance.SnapshotAsync());
         var folder = served.Node.Replica.Log.Snapshots;
         using var transfer = new SnapshotSource(folder, new SnapshotFiles(folder).List()[0], file => Assert.Fail(file.Name));
@@ -165,7 +166,7 @@ public sealed class ErasureTests
             line => $"{line.Message}".Contains("were erased up to"), (line, _) => logged.TrySetResult(line)));
         served.Node.System.EventStream.Subscribe(listener, typeof(LogEvent));
         await using var client = new ActorClusterClient(served.Client);
-        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+        await client.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
 
         await client.Streams.EraseAsync("people", "ann");
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Tests.Harness;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Upkeep.FilledCluster;
 
@@ -132,7 +133,7 @@ public sealed class LoneLossTests
         var file = Files(node, "events")[0];
         await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
         await client.Topics.UpdateAsync("t", new() { IndexByKey = true });
-        await client.Streams.AppendAsync("t", "ann", 0, [NewEvent.Of("opened", "ann", 1)]);
+        await client.AppendUncheckedAsync("t", "ann", 0, [NewEvent.Of("opened", "ann", 1)]);
         await node.StopAsync();
         FileDamage.FlippedBit.Inflict(file, position: 1000);
 

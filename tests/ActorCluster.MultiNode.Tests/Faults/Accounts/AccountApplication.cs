@@ -45,7 +45,7 @@ internal static class AccountApplication
     public static void AddAccounts(this IServiceCollection services, string connection, PlantedBug bug = PlantedBug.None)
     {
         // The shortest timeout lets more faults take an instance's work away.
-        services.AddActorClusterService(Service, ReleaseDefaults.V0_10, service => service.SilenceTimeout = TimeSpan.FromSeconds(10));
+        services.AddActorClusterService(Service, service => service.SilenceTimeout = TimeSpan.FromSeconds(10));
         services.AddAggregate<Account>().AddAggregate<MutableAccount>();
         services.AddConsumer<Bookkeeper>(Group, consumer =>
         {
@@ -67,8 +67,7 @@ internal sealed class AccountDb(DbContextOptions<AccountDb> options) : DbContext
 }
 
 /// <summary>Neither method recognizes a repeat, so each relies on its commit being applied once.</summary>
-internal sealed class Bookkeeper(IAggregateStore<Account> accounts, IActorCluster cluster, AccountSettings settings)
-    : ITopicHandler<Withdrawn>, ITopicHandler<Received>
+internal sealed class Bookkeeper(IActorCluster cluster, AccountSettings settings) : ITopicHandler<Withdrawn>, ITopicHandler<Received>
 {
     public async Task HandleAsync(TopicEvent<Withdrawn> withdrawn, CancellationToken stop)
     {
@@ -82,8 +81,8 @@ internal sealed class Bookkeeper(IAggregateStore<Account> accounts, IActorCluste
         withdrawn.Commit.StartWorkflow(nameof(Payout), order);
     }
 
-    public async Task HandleAsync(TopicEvent<Received> received, CancellationToken stop) =>
-        received.Commit.Append(await accounts.LoadAsync(received.Key, stop), new Rewarded(received.Data.Command, 1));
+    public Task HandleAsync(TopicEvent<Received> received, CancellationToken stop) =>
+        received.Commit.UpdateAsync<Account>(received.Key, _ => [new Rewarded(received.Data.Command, 1)]);
 }
 
 internal sealed record PayoutOrder(string Command, string Account, int Amount);
@@ -100,7 +99,7 @@ internal sealed class Payout : TaskOrchestrator<PayoutOrder, bool>
         }
 
         var paid = new EventBatch(Account.Topic, [NewEvent.For(order.Account, new PaidOut(order.Command, 0))]) { IsUnchecked = true };
-        await context.CommitLastAsync(new AtomicCommit().Publish(paid));
+        await context.CommitAsync(new AtomicCommit().Publish(paid));
         return true;
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Tests.Harness;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -118,14 +119,14 @@ internal sealed class Teller(IActorCluster cluster, IServiceProvider services, A
         }
 
         RequireFunds(request, seen);
-        var commit = new AtomicCommit().Put(receipt, "done").Append(from, new Sent(request.Id, -request.Amount));
+        var commit = new AtomicCommit().Put(receipt, "done").AppendUnchecked(from, new Sent(request.Id, -request.Amount));
         if (settings.Bug == PlantedBug.TransferInTwoCommits)
         {
             await cluster.CommitAsync(commit);
             commit = new();
         }
 
-        await cluster.CommitAsync(commit.Append(to, new Received(request.Id, request.Amount)));
+        await cluster.CommitAsync(commit.AppendUnchecked(to, new Received(request.Id, request.Amount)));
         return seen;
     }
 

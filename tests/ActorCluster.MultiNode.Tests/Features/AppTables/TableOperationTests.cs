@@ -4,6 +4,7 @@ using ActorCluster.Client.Messages;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Page;
+using ActorCluster.Tests.Harness;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -102,6 +103,7 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
         where TContext : DbContext
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddActorClusterClient(_cluster.Nodes[0].Client);
         var connection = $"Data Source={Path.Combine(_folder.FullName, "app.db")};Pooling=false";
         builder.Services.AddDbContext<TContext>(db => db.UseSqlite(connection));
@@ -115,7 +117,7 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
     {
         foreach (var visitor in visitors)
         {
-            await Client.Streams.AppendAsync("visits", visitor, null, [new Arrived(visitor)]);
+            await Client.AppendUncheckedAsync("visits", visitor, null, [new Arrived(visitor)]);
         }
     }
 

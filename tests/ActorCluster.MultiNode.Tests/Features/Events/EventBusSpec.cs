@@ -6,6 +6,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Harness;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Xunit;
@@ -73,7 +74,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
         {
             try
             {
-                await _client.Streams.AppendAsync("contested", "k", version, [new NewEvent(type, "k", "1")]);
+                await _client.AppendUncheckedAsync("contested", "k", version, [new NewEvent(type, "k", "1")]);
                 return type;
             }
             catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.Conflict)

@@ -30,7 +30,7 @@ public sealed class SleepingSpaceTests : IAsyncLifetime
         await shop.AssertBooksAsync("t-a");
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient($"Endpoints={_cluster.Endpoints};Space=t-a");
-        builder.Services.AddActorClusterService("portal", ReleaseDefaults.V0_10);
+        builder.Services.AddActorClusterService("portal");
         using var portal = builder.Build();
         await portal.StartAsync();
         await _cluster.Client.WaitForServiceAsync("portal", "it works in its space", each => each is { Space: "t-a", State: "working" });

@@ -38,7 +38,7 @@ public abstract class VisitService : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient(Node.Client)
-            .AddActorClusterService("visits", ReleaseDefaults.V0_10, service => service.Build = build)
+            .AddActorClusterService("visits", service => service.Build = build)
             .AddConsumer<Greeter>("greetings")
             .AddDbContext<VisitDb>(db => db.UseSqlite(ConnectionTo(hasDatabase ? "visits.db" : "missing.db")))
             .AddAggregateTables<VisitDb>()

@@ -62,7 +62,7 @@ public sealed class BillingTests : IAsyncLifetime
         await AfterEventsAsync(client, 30);
 
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterClient(Endpoints).AddActorClusterService("billing", ReleaseDefaults.V0_11)
+        builder.Services.AddActorClusterClient(Endpoints).AddActorClusterService("billing")
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("Renewal", BookSetupFeeAsync)).UseVersioning(new() { Version = "2.0" });
         using var changed = builder.Build();
         await changed.StartAsync();

@@ -82,6 +82,7 @@ public sealed class ReconnectTests : IAsyncLifetime
         var runs = 0;
         var finish = new TaskCompletionSource();
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         var endpoints = string.Join(',', _nodes.Select(node => node.Client));
         builder.Services.AddActorClusterClient(new ActorClusterClientOptions { Endpoints = endpoints, RetryFor = ServedNode.Patience })
             .AddWorkflows(tasks => tasks

@@ -129,6 +129,7 @@ public sealed class RegistrationTests
     private static async Task<IHost> StartAsync(ActorClusterClientOptions options)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddActorClusterClient(options)
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc<string, string>("store", StoreAsync));
         var host = builder.Build();

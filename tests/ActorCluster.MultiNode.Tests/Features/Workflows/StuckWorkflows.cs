@@ -23,6 +23,7 @@ internal sealed class StuckWorkflows : IAsyncDisposable
     private StuckWorkflows(ActorClusterClientOptions options)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("jobs");
         builder.Services.AddActorClusterClient(options).AddWorkflows(tasks => tasks
             .AddOrchestratorFunc<string, string?>("Job", RunAsync)
             .AddActivityFunc("Hangs", context => Note(context, _ended.Task))

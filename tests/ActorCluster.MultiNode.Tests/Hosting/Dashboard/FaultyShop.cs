@@ -3,6 +3,7 @@ using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Tests.Harness;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.EntityFrameworkCore;
@@ -28,6 +29,7 @@ internal static class FaultyShop
         Faults.Clear();
         Array.ForEach(faults, fault => Faults[fault] = true);
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddActorClusterClient(
             new ActorClusterClientOptions { Endpoints = node.Client, User = "root", Password = TestUsers.Password });
         builder.Services.AddConsumer<StartPayment>("payments");
@@ -49,7 +51,7 @@ internal static class FaultyShop
     }
 
     public static Task PlaceAsync(this IHost shop, string id, int total) =>
-        shop.Services.GetRequiredService<IActorCluster>().Streams.AppendAsync("orders", id, null, [new OrderPlaced("lamp", total)]);
+        shop.Services.GetRequiredService<IActorCluster>().AppendUncheckedAsync("orders", id, null, [new OrderPlaced("lamp", total)]);
 
     private static void FailIf(string fault)
     {
@@ -63,7 +65,7 @@ internal static class FaultyShop
     {
         var options = bill.Total == PatientTotal ? TaskOptions.FromRetryPolicy(new(int.MaxValue, TimeSpan.FromHours(1))) : null;
         await context.CallActivityAsync(nameof(Charge), input: null, options);
-        await context.CommitLastAsync(new AtomicCommit().Publish(bill.OrderId, new OrderPaid()));
+        await context.CommitAsync(new AtomicCommit().Publish(bill.OrderId, new OrderPaid()));
     }
 
     [Topic("orders")]

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Spaces;
+using ActorCluster.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Journal;
@@ -26,7 +27,7 @@ public sealed class SqlJournalFeatureTests(PostgresServer server)
         await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
         var secret = $"{Guid.NewGuid():N}";
         await Task.WhenAll(client.Spaces.CreateAsync("kept"), client.Spaces.CreateAsync("deleted"));
-        await client.InSpace("kept").Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("", "", secret)]);
+        await client.InSpace("kept").AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("", "", secret)]);
         await client.InSpace("deleted").Keys.PutAsync("k", secret);
         await client.Topics.PublishAsync("people", NewEvent.Of("", "", secret));
         Assert.True(await IsInFilesAsync());
@@ -81,7 +82,7 @@ public sealed class SqlJournalFeatureTests(PostgresServer server)
     {
         var space = client.InSpace(Tenant);
         await client.Registers.SetAsync("r", "kept");
-        await space.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("opened", "", 1), NewEvent.Of("closed", "", 2)]);
+        await space.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("opened", "", 1), NewEvent.Of("closed", "", 2)]);
         await space.Schedules.PutAsync("clock", new(ScheduleTarget.Event("ticks", "due")) { Every = TimeSpan.FromSeconds(1) });
     }
 

@@ -8,6 +8,7 @@ using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.MultiNode.Tests.Upkeep;
 using ActorCluster.Spaces;
 using ActorCluster.Spaces.Replicas;
+using ActorCluster.Tests.Harness;
 using ActorCluster.Upkeep;
 using Xunit;
 using EventStore = ActorCluster.Core.Events.EventStore;
@@ -145,7 +146,7 @@ public sealed class JournalHoldTests(PostgresServer server) : IAsyncLifetime
     {
         _cluster = new() { Count = 3, Settings = $"{journal}\n{ShortTail}" };
         await _cluster.InitializeAsync();
-        await _cluster.Client.Streams.AppendAsync("people", "bob", 0, [NewEvent.Of("", "", 1)]);
+        await _cluster.Client.AppendUncheckedAsync("people", "bob", 0, [NewEvent.Of("", "", 1)]);
     }
 
     private async Task<int> PublishUntilAsync(CancellationToken stop)
@@ -164,7 +165,7 @@ public sealed class JournalHoldTests(PostgresServer server) : IAsyncLifetime
         await StartAsync(journal);
         await LeaveBehindAsync(Absent);
         var secret = $"{Guid.NewGuid():N}";
-        await _cluster.Client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("", "", secret)]);
+        await _cluster.Client.AppendUncheckedAsync("people", "ann", 0, [NewEvent.Of("", "", secret)]);
         return secret;
     }
 

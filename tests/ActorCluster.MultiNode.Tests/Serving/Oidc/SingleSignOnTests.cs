@@ -121,6 +121,7 @@ public sealed class SingleSignOnTests(Chromium browser) : IClassFixture<Chromium
         var runs = 0;
         var finish = new TaskCompletionSource();
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterService("shop");
         builder.Services.AddActorClusterClient(OptionsOf(_cluster.Endpoints, ShortTokenAsync)).AddWorkflows(tasks => tasks
             .AddOrchestratorFunc("quick", _ => Task.FromResult(1))
             .AddOrchestratorFunc("slow", context => context.CallActivityAsync<int>("work"))

@@ -118,7 +118,7 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
 
     private void Register(IServiceCollection services)
     {
-        services.AddActorClusterService("orders", ReleaseDefaults.V0_11).AddAggregate<Order>().AddSingleton<Bank>(Bank);
+        services.AddActorClusterService("orders").AddAggregate<Order>().AddSingleton<Bank>(Bank);
         if (!_isGrown)
         {
             services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);

@@ -129,7 +129,7 @@ public sealed class InstanceReportTests : ServiceHosts
     [Theory]
     [InlineData("orders", "unready, request, handler")]
     [InlineData(null, "handler, request")]
-    public async Task With_the_new_defaults_handlers_stop_after_the_last_request(string? name, string order)
+    public async Task Handlers_stop_after_the_last_request(string? name, string order)
     {
         List<string> steps = [];
         TaskCompletionSource handling = new();

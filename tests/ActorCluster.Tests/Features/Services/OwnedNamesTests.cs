@@ -101,7 +101,7 @@ public sealed class OwnedNamesTests : ServiceHosts
     [InlineData("..")]
     [InlineData("Bücher")]
     public void An_invalid_name_is_refused_at_once(string name) =>
-        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddActorClusterService(name, ReleaseDefaults.V0_10));
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddActorClusterService(name));
 
     private static Action<IServiceCollection> Worker(string activity) =>
         services => services.AddWorkflows(tasks => tasks.AddActivityFunc(activity, _ => Task.CompletedTask));

@@ -13,7 +13,7 @@ public sealed class RequestGraceTests : ServiceHosts
     private int _handled;
 
     [Fact]
-    public async Task With_the_defaults_of_0_10_handlers_work_until_the_last_request_has_ended()
+    public async Task Handlers_work_until_the_last_request_has_ended()
     {
         var host = await StartAsync(
             "orders",

@@ -280,8 +280,7 @@ public sealed class RollbackTests : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorClusterClient($"Endpoints={connection}");
-        builder.Services.AddActorClusterService(
-            name, ReleaseDefaults.V0_11, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
+        builder.Services.AddActorClusterService(name, service => service.KeepCompletedWorkflows = TimeSpan.FromDays(1));
         builder.Services.AddAggregate<Ticket>().AddRefusal<TicketRefusedException>(status: 409).AddConsumer<StartHandling>("handling");
         if (hasWorker)
         {

@@ -48,7 +48,7 @@ public abstract class ServiceHosts : IAsyncLifetime
         builder.Services.AddActorClusterClient($"Endpoints={Node.Node.Settings.Self.Client};{Login}");
         if (name is not null)
         {
-            builder.Services.AddActorClusterService(name, ReleaseDefaults.V0_10, options);
+            builder.Services.AddActorClusterService(name, options);
         }
 
         add(builder.Services);

@@ -98,7 +98,7 @@ public sealed class SlowDiskTests(SagaHost host) : IClassFixture<SagaHost>, IDis
 
     /// <summary>The event is too large to be copied into the index of keys.</summary>
     private Task AppendAsync() =>
-        host.Client.Streams.AppendAsync(_topic, "k", null, [ActorCluster.Client.NewEvent.Of("", "", new string('x', 2000))]);
+        host.Client.AppendUncheckedAsync(_topic, "k", null, [ActorCluster.Client.NewEvent.Of("", "", new string('x', 2000))]);
 
     /// <returns>The name of the file.</returns>
     private async Task<string> FileEventsAsync()

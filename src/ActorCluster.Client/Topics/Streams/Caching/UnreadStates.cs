@@ -21,9 +21,6 @@ internal sealed class UnreadStates
 
     private readonly ConcurrentDictionary<(string? Space, Type Aggregate), Trust> _trust = [];
 
-    /// <summary>The host's defaults set it before its client is used.</summary>
-    public bool AreOn { get; set; }
-
     /// <summary>A checker sets it to 0, so that many decisions meet an outdated state.</summary>
     public int ReadsAfterMiss { get; set; } = Run;
 
@@ -63,7 +60,7 @@ internal sealed class UnreadStates
     /// <param name="isRepeated">Whether the decision has run before.</param>
     public void NoteRead<T>(ClusterCalls calls, FoldedStream? cached, StreamResponse page, bool isRepeated)
     {
-        if (AreOn && page.ConfirmsCachedStates)
+        if (page.ConfirmsCachedStates)
         {
             // A lost update of the counter costs one read or one commit.
             var known = _trust.GetValueOrDefault((calls.Space, typeof(T)));
@@ -71,16 +68,16 @@ internal sealed class UnreadStates
             var readsDue = isRepeated || wouldHaveLost ? ReadsAfterMiss : Math.Max(0, known.ReadsDue - 1);
             _trust[(calls.Space, typeof(T))] = new(page.LogId, readsDue);
         }
-        else if (AreOn)
+        else
         {
             _trust.TryRemove((calls.Space, typeof(T)), out _);
         }
     }
 
     /// <summary>A decision has added events, which the cached state lacks until a fold or <see cref="NoteStored"/> brings them.</summary>
-    public void NoteDecided<T>(ClusterCalls calls, string topic, string key, FoldedStream basis, bool isUnread)
+    public static void NoteDecided<T>(ClusterCalls calls, string topic, string key, FoldedStream basis, bool isUnread)
     {
-        if (AreOn && basis.MayBeContinued)
+        if (basis.MayBeContinued)
         {
             var behind = basis with { IsBehind = true, UnreadUpdates = UpdatesAfter(basis, isUnread) };
             calls.State.Get<AggregateCache>().Put(AggregateKey.Of<T>(calls, topic, key), behind, replaced: basis);
@@ -88,13 +85,10 @@ internal sealed class UnreadStates
     }
 
     /// <summary>Caches the state after an append. It lacks the events' times, so no load of an earlier time uses it.</summary>
-    public void NoteStored<T>(ClusterCalls calls, string topic, string key, FoldedStream after, long offset, bool isUnread)
+    public static void NoteStored<T>(ClusterCalls calls, string topic, string key, FoldedStream after, long offset, bool isUnread)
     {
-        if (AreOn)
-        {
-            var stored = after with { Offset = offset, LatestAt = DateTimeOffset.MaxValue, UnreadUpdates = UpdatesAfter(after, isUnread) };
-            calls.State.Get<AggregateCache>().Put(AggregateKey.Of<T>(calls, topic, key), stored, replaced: null);
-        }
+        var stored = after with { Offset = offset, LatestAt = DateTimeOffset.MaxValue, UnreadUpdates = UpdatesAfter(after, isUnread) };
+        calls.State.Get<AggregateCache>().Put(AggregateKey.Of<T>(calls, topic, key), stored, replaced: null);
     }
 
     private static int UpdatesAfter(FoldedStream state, bool isUnread) => isUnread ? state.UnreadUpdates + 1 : 0;

@@ -109,7 +109,7 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
         while (stream is not null && _waiting.TryDequeue(out var ticket))
         {
             var predecessor = proposals.LastOrDefault()?.Task;
-            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state, HasSuccessor = _waiting.Count > 0 };
+            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state };
             state = null;
             if (await OfferAsync(ticket, basis).ConfigureAwait(false) is { } proposal)
             {

@@ -163,7 +163,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     private async Task<DecisionAttempt?> ChangeOfAsync(string topic, string key, FoldedStream loaded, bool isUnread)
     {
-        var now = await new StreamPages(Calls).ReadFirstAsync(topic, new(key, loaded), snapshot: null, level: null, cancellation)
+        var now = await new StreamPages(Calls).ReadFirstAsync(topic, new(key, loaded), snapshot: null, cancellation)
             .ConfigureAwait(false);
         var isSameStream = isUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
         var isUnchanged = isSameStream && now.Version == loaded.Version;

@@ -18,9 +18,6 @@ internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task
     /// <summary>Whether the state is from <see cref="UnreadStates"/>, so that only an append can confirm it.</summary>
     public bool IsUnread { get; init; }
 
-    /// <summary>Whether another command waits for the state that this one leaves.</summary>
-    public bool HasSuccessor { get; init; }
-
     /// <summary>Whether the batch waits for a decision that does not complete synchronously.</summary>
     public bool AwaitsDecision { get; init; }
 }

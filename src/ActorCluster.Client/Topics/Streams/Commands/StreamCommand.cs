@@ -23,7 +23,7 @@ internal sealed class StreamCommand<T>(
 {
     private static readonly string NameInFaultMode = $"a decision on {typeof(T).Name}";
 
-    private readonly long _startedAt = LoadSource.Stamp();
+    private readonly long _startedAt = UpdateStamp.Now();
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
     private TimeSpan _hold;
     private TimeSpan _claim;
@@ -77,7 +77,7 @@ internal sealed class StreamCommand<T>(
 
         if (result.LastOffset > 0 && decision.Proposal?.After is { } after)
         {
-            UnreadStates.Of(calls).NoteStored<T>(calls, topic, key, after, result.LastOffset, basis.IsUnread);
+            UnreadStates.NoteStored<T>(calls, topic, key, after, result.LastOffset, basis.IsUnread);
         }
 
         Result = await ResultOfAsync(basis, decision, result).ConfigureAwait(false);
@@ -127,12 +127,12 @@ internal sealed class StreamCommand<T>(
         loader.ApplyNew(fold, request.Events);
         cancellation.ThrowIfCancellationRequested();
         HandlerLoads.In(calls.Space)?.Forget(topic, key);
-        UnreadStates.Of(calls).NoteDecided<T>(calls, topic, key, stream, basis.IsUnread);
+        UnreadStates.NoteDecided<T>(calls, topic, key, stream, basis.IsUnread);
 
         // Only the cluster knows the time and offset of an event.
         var hasOwnIds = Array.Exists(decided, each => each is NewEvent { MessageId.Length: > 0 });
         var isAlone = hasOwnIds || request.CalculateSize() > EventWire.MaxCopiedBytes;
-        var isBuiltOn = (basis.HasSuccessor || UnreadStates.Of(calls).AreOn) && !isAlone && !_type.NeedsMetadata;
+        var isBuiltOn = !isAlone && !_type.NeedsMetadata;
         var after = isBuiltOn ? fold.Finish() : null;
         return new(fold.State, new(request, cancellation)
         {
@@ -194,15 +194,14 @@ internal sealed class StreamCommand<T>(
         var version = basis.Stream.Version + (decision.Proposal?.Request.Events.Count ?? 0);
         if (decision.Proposal is null || !_type.NeedsMetadata)
         {
-            return Stamped(loader.ResultOf(basis.Stream, version, decision.State));
+            return Stamped(new(topic, key, version, decision.State));
         }
 
         var stored = new AggregateLoader<T>(basis.Calls, topic, key) { ThroughVersion = version };
         return Stamped(await stored.LoadAsync(cancellation).ConfigureAwait(false));
 
-        LoadedStream<T?> Stamped(LoadedStream<T?> loaded) => decision.Proposal is not null && loaded.Source.Value is { } source
-            ? loaded with { Source = new(source with { UpdatedAfter = _startedAt }) }
-            : loaded;
+        LoadedStream<T?> Stamped(LoadedStream<T?> loaded) =>
+            decision.Proposal is null ? loaded : loaded with { Update = new(new(_startedAt)) };
     }
 
     /// <param name="State">The caller's result, with the new events.</param>

@@ -3,13 +3,10 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client.Topics.Streams.Decisions;
 
 /// <summary>Lets a test's fault mode run a decision twice, which reveals its side effects.</summary>
-internal sealed class DecisionFaults
+internal static class DecisionFaults
 {
-    /// <summary>The host's defaults set it before its client is used.</summary>
-    public bool AreOn { get; set; }
-
     /// <param name="calls">The client.</param>
     /// <param name="name">Names the decision; null for one that is not repeated.</param>
     public static bool Repeats(ClusterCalls calls, string? name) =>
-        calls.Faults is { } faults && name is not null && calls.State.Get<DecisionFaults>().AreOn && faults.RepeatsDecision(name);
+        calls.Faults is { } faults && name is not null && faults.RepeatsDecision(name);
 }

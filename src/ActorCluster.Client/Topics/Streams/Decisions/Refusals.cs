@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams.Decisions;
@@ -22,11 +22,11 @@ internal sealed class Refusals
     public IReadOnlyList<DeclaredRefusal> Declared { get; set; } = [];
 
     /// <summary>Whether any other exception of a decision is a bug, and each one that escapes its call dooms the commit.</summary>
-    public bool AreRequired { get; set; }
+    public bool AreRequired { get; init; } = true;
 
-    /// <summary>Those of the host, with the defaults of the calling flow.</summary>
+    /// <summary>Those of the host, under the rules of the calling flow.</summary>
     public static Refusals Of(ClusterCalls calls) =>
-        AppendGuard.IsInEarlierWork ? new() { Declared = calls.State.Get<Refusals>().Declared } : calls.State.Get<Refusals>();
+        new() { Declared = calls.State.Get<Refusals>().Declared, AreRequired = !EarlierDefaults.OfFlow.RefusesByAnyException };
 
     /// <summary>The declaration of the exception's nearest class; null if it is no refusal. One with a status goes first.</summary>
     public DeclaredRefusal? Find(Exception thrown)

@@ -91,8 +91,10 @@ internal sealed class Instance(string id, string name)
     /// <summary>Also true for earlier formats. See <see cref="Format7Instances"/>.</summary>
     public bool IsFromFormat7 { get; set; }
 
-    /// <summary>The minor number of the release whose defaults its execution began with; 0 for those up to 0.9.</summary>
+    /// <summary>Names the rules under which its execution has begun.</summary>
     public int Defaults { get; set; }
+
+    public EarlierInstanceRules Earlier => new(Defaults);
 
     /// <summary>Whether each lease of its first turn gives it the <see cref="Rules.CurrentVersion"/>.</summary>
     public bool TakesCurrentVersion { get; set; }

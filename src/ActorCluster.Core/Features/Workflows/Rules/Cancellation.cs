@@ -125,14 +125,15 @@ internal sealed class Cancellation(WorkflowStore workflows)
         return count;
     }
 
-    /// <summary>Compensations that have begun go on. With the defaults before release 0.10, so do parked steps.</summary>
+    /// <summary>Compensations that have begun go on.</summary>
     private void Interrupt(Instance instance)
     {
         instance.Cancel = CancelStage.Interrupted;
         instance.FirstTaskAfterCancel = ChangedCode.NextTaskOf(instance, workflows.Store);
         foreach (var item in OpenItemsOf(instance))
         {
-            if (item is { Kind: WorkKind.Activity, Undoes: "" } && (item.Name != WorkflowNames.Stuck || instance.Defaults > 0))
+            var staysParked = item.Name == WorkflowNames.Stuck && instance.Earlier.KeepsParkedStepsAtCancel;
+            if (item is { Kind: WorkKind.Activity, Undoes: "" } && !staysParked)
             {
                 workflows.Activities.Close(workflows.CanceledAttempts.Await(item), Activities.Failed(FailureOf(instance)));
             }

@@ -3,17 +3,15 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
-/// With the defaults of release 0.11, a child's failure becomes a problem when its parent completes or continues as new. Neither a history
-/// nor the SDK tells whether the parent's code has read that failure, so a parent that expects one declares it as an ordinary outcome.
+/// A child's failure becomes a problem when its parent completes or continues as new. Neither a history nor the SDK tells whether the
+/// parent's code has read that failure, so a parent that expects one declares it as an ordinary outcome.
 /// </summary>
 internal static class ChildFailures
 {
-    private const int FromDefaults = 11;
-
     /// <summary>Call it before the execution's history is cleared. A child that a retry has replaced no longer counts.</summary>
     public static void List(WorkflowStore workflows, Instance parent)
     {
-        if (workflows.Context.Earlier.OverlooksLostWork || parent is not { Defaults: >= FromDefaults, HasWaits: true })
+        if (workflows.Context.Earlier.OverlooksLostWork || parent.Earlier.OverlooksFailedChildren || !parent.HasWaits)
         {
             return;
         }

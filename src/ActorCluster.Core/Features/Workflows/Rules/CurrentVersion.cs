@@ -11,15 +11,13 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal static class CurrentVersion
 {
-    private const int DefaultsThatContinueInIt = 11;
-
     /// <summary>
     /// Whether a continue-as-new counts as such a start. The last worker's defaults decide, and not those of the execution that ends, so
     /// an instance gets the new version with its first continue-as-new after a deployment. Call it when the history is cleared.
     /// </summary>
     public static bool FollowsContinue(WorkflowStore workflows, Instance instance, Worker worker) =>
         !workflows.Context.Earlier.ContinuesInOwnVersion && instance.FollowsWorkersVersions
-        && instance.DefaultsOn(worker, workflows.Instances.Find) >= DefaultsThatContinueInIt;
+        && !new EarlierInstanceRules(instance.DefaultsOn(worker, workflows.Instances.Find)).KeepsVersion;
 
     public static void Assign(WorkflowStore workflows, Instance instance, WorkItem firstTurn)
     {

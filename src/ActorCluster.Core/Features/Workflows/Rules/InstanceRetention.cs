@@ -124,12 +124,11 @@ internal sealed class InstanceRetention(WorkflowStore workflows)
     }
 
     /// <summary>
-    /// A program without the new defaults may fail instances as a matter of course, and rely on the setting to remove them. A declared
-    /// period spares a parent while any child remains, because a forgetting finds children through it. It also yields to a connected worker
-    /// that wants more, because the build that declared it may have been rolled back.
+    /// A declared period spares a parent while any child remains, because a forgetting finds children through it. It also yields to a
+    /// connected worker that wants more, because the build that declared it may have been rolled back.
     /// </summary>
     private bool MustStay(Instance instance, long periodMs, bool isDeclared) =>
-        InstanceRemoval.ObstacleOf(Store, instance, countsFailure: instance.Defaults > 0) is not null
+        InstanceRemoval.ObstacleOf(Store, instance, countsFailure: !instance.Earlier.PurgesOpenFailures) is not null
         || InstanceRemoval.Below(Store, instance).Any(child => isDeclared || !child.Status.IsEnded())
         || (isDeclared && workflows.Work.Serving(QueueName.Of(Inboxes.TurnOf(instance)))
             .Any(each => each.Worker.KeepCompletedMs == 0 || each.Worker.KeepCompletedMs > periodMs));

@@ -10,7 +10,6 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal sealed class TurnCommits(RuleContext context)
 {
     private const int MaxKeyBytesShown = 200;
-    private const int DefaultsWithConditions = 11;
 
     private readonly HashSet<string> _written = [];
 
@@ -72,18 +71,17 @@ internal sealed class TurnCommits(RuleContext context)
         _ => "invalid",
     };
 
-    /// <summary>A worker retries by other rules if the condition is named, and one of release 0.10 could not replay that.</summary>
     private WorkflowEvent Failed(string instanceId, Rejection rejection)
     {
         var failure = WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message);
         var isNamed = rejection.Condition is not null && !context.Earlier.OmitsFailedConditions
-            && context.Open<WorkflowStore>().Instances.Find(instanceId)?.Defaults >= DefaultsWithConditions;
+            && context.Open<WorkflowStore>().Instances.Find(instanceId) is { Earlier.OmitsFailedConditions: false };
         return Activities.Failed(isNamed ? failure.WithProperty("actorcluster-condition", rejection.Condition!) : failure);
     }
 
-    /// <summary>An instance that began with earlier defaults keeps its IDs, so a restore repeats those that readers have seen.</summary>
     private string SpaceInIdsOf(string instanceId, WorkflowEvent action) =>
-        action.Tag(WorkflowTags.Space) is { Length: > 0 } space && context.Open<WorkflowStore>().Instances.Find(instanceId)?.Defaults > 0
+        action.Tag(WorkflowTags.Space) is { Length: > 0 } space
+        && context.Open<WorkflowStore>().Instances.Find(instanceId) is { Earlier.OmitsSpaceFromIds: false }
             ? space
             : "";
 

@@ -4,8 +4,8 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
-/// With the defaults of release 0.10, finds what a cancel has left for an operator: steps that a scope has refused, and work that has
-/// completed during the cancel with no cleanup after it. A canceled parent may clean up for its child, so the child passes such work up.
+/// Finds what a cancel has left for an operator: steps that a scope has refused, and work that has completed during the cancel with no
+/// cleanup after it. A canceled parent may clean up for its child, so the child passes such work up.
 /// <code>
 /// charge begins, cancel, charge ends, no cleanup: a problem        the same in a child, and its parent refunds: none
 /// charge ends, cancel, its next step or its commit is refused, no cleanup: a problem too
@@ -18,7 +18,7 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
     /// <summary>Remembers the successes that the code will read only after the cancel has come, when it can take no further step.</summary>
     public void NoteUnread(Instance instance)
     {
-        if (instance.Defaults == 0 || workflows.Context.Earlier.OverlooksLostWork)
+        if (instance.Earlier.OverlooksUncleanCancels || workflows.Context.Earlier.OverlooksLostWork)
         {
             return;
         }
@@ -32,7 +32,7 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
     /// <summary>Lists the problems of an instance that is about to end.</summary>
     public void BeforeEnd(Instance instance)
     {
-        if (instance.Defaults == 0)
+        if (instance.Earlier.OverlooksUncleanCancels)
         {
             return;
         }
@@ -55,7 +55,8 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
     /// <summary>An activity has completed after its instance had ended, and no cleanup has run so far.</summary>
     public void AfterEnd(Instance instance, string activity)
     {
-        if (instance.Defaults > 0 && instance.Status.IsEnded() && !new CleanupSteps(workflows.Store, instance).HasTakenAny)
+        if (!instance.Earlier.OverlooksUncleanCancels && instance.Status.IsEnded()
+            && !new CleanupSteps(workflows.Store, instance).HasTakenAny)
         {
             Report(instance, [$"activity '{activity}'"], "during the cancel");
         }
@@ -69,7 +70,8 @@ internal sealed class UncleanCancels(WorkflowStore workflows)
         }
 
         var work = string.Join(", ", completed.Distinct().Take(MaxNamed));
-        if (instance.Parent is { } link && workflows.Instances.Find(link.Id) is { Cancel: not CancelStage.None, Defaults: > 0 } parent
+        if (instance.Parent is { } link && workflows.Instances.Find(link.Id) is { Cancel: not CancelStage.None } parent
+            && !parent.Earlier.OverlooksUncleanCancels
             && parent.ExecutionId == link.ExecutionId && !parent.Status.IsEnded() && link.TaskId < parent.FirstTaskAfterCancel)
         {
             LateResults.Add(workflows.Store, parent, LateResults.KeyOfChild(instance), $"{work} of instance '{instance.Id}'");

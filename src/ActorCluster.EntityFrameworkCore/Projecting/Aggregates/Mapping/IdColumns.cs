@@ -1,6 +1,6 @@
 using System.Linq.Expressions;
 using System.Reflection;
-using ActorCluster.Client.Legacy.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams.Ids;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;

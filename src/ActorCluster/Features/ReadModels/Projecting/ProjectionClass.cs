@@ -21,9 +21,6 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
 
     public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
-    /// <summary>Logs that the class reads or skips events of another name.</summary>
-    public Action<string>? Warn { get; init; }
-
     public ClassProgress Progress { get; init; } = new(BlockedAfter);
 
     /// <summary>A likely mistake in the class; null if none was found.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Consumers;
-using ActorCluster.Client.Legacy.Consumers;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
@@ -20,7 +19,7 @@ internal sealed class ProjectionReader
     private readonly Type _data;
     private readonly ProjectionAttribute? _attribute;
     private readonly EventReader? _declared;
-    private readonly Lazy<HandlerMethods>? _undeclared;
+    private readonly Lazy<UndeclaredMethods>? _undeclared;
 
     private ProjectionReader(Type projection)
     {
@@ -99,11 +98,11 @@ internal sealed class ProjectionReader
         if (method is null && !methods.SkipsOtherTypes)
         {
             throw new JsonException(
-                $"it is a {source.Type}, not a {_data.Name}: set SkipOtherTypes, "
+                $"it is a {source.Type}, not a {_data.Name}: set EventType or SkipOtherTypes, "
                 + $"or nest {_data.Name} in {_projection.Name} and rebuild, to read all types");
         }
 
-        return methods.Choose(stored, doubt => model.Warn?.Invoke(doubt)) is null ? null : readPlain();
+        return method is null ? null : readPlain();
     }
 
     private static Client.Event ClientEventOf(Event source, ProjectionClass model) =>

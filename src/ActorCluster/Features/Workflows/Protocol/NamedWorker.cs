@@ -1,12 +1,11 @@
 using System.Text.Json;
-using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
-using ActorCluster.Hosting;
 using ActorCluster.Services;
 using Microsoft.AspNetCore.Http;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -59,7 +58,7 @@ internal sealed class NamedWorker(WorkerIdentity identity, ServiceLog log, Silen
         await ClaimAsync(claim, Consistency.Linearizable, cancellation);
         _unstoredRetention = new([.. claim.Served.Where(name => name.Kind == NameKind.Workflow)], identity.KeepCompletedMs)
         {
-            CoversCanceled = identity.KeepCompletedMs > 0 && new NewDefaults((ReleaseDefaults)identity.Defaults).ExpiresCanceledWorkflows,
+            CoversCanceled = identity.KeepCompletedMs > 0 && !new EarlierDefaults(identity.Defaults).KeepsCanceledWorkflows,
         };
         await DeclareRetentionAsync(Consistency.Linearizable, cancellation);
         _renewal = ServiceLog.ClaimOf(identity.Claim.WithoutTakeovers(), claim.Served);

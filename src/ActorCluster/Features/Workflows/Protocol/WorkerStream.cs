@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActorCluster.Access;
+using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
@@ -38,6 +39,11 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
+        if (named is null)
+        {
+            worker = worker with { Defaults = EarlierDefaults.OfUnnamedWorker(asksForNotes: notes is not null).Stored };
+        }
+
         var session = new WorkerSession(service, worker, limits, streamsHistory)
         {
             Kept = notes?.Kept,

@@ -81,7 +81,7 @@ internal sealed record HistoryEventReply(
 internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, string? Next);
 
 /// <summary>Events are <c>HistoryEvent</c> messages of the Durable Task protocol, in protobuf's JSON.</summary>
-/// <remarks><c>Defaults</c> is the minor number of the release whose defaults the instance began with; 0 for those up to 0.9.</remarks>
+/// <remarks><c>Defaults</c> names the rules under which the instance began.</remarks>
 internal sealed record ExportPage(IReadOnlyList<JsonElement> Events, bool IsRewinding, string? Next, int Defaults);
 
 /// <summary>An instance that a filter matches. If it is not changed, or would not be in a dry run, <c>Obstacle</c> says why.</summary>

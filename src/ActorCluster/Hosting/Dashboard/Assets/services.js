@@ -32,7 +32,7 @@ const part = each => h('div', { 'data-key': `${each.kind} ${each.name}` },
 const instanceTable = instances => table([
   ['Instance', each => h('b', {}, visible(each.id))],
   ['State', each => stateBadge(each.state)],
-  ['Build', each => [code(each.build), h('div', {}, h('small', {}, visible(`packages ${each.release}, defaults ${each.defaults}`)))]],
+  ['Build', each => [code(each.build), h('div', {}, h('small', {}, visible(`packages ${each.release}`)))]],
   ['Reported', each => `${number(Math.floor(each.reportAgeMs / 1000))} s ago`],
   ['Parts', each => isAbsent(each) ? '–' : each.parts.map(part), 'text'],
 ], instances.toSorted((one, other) => isAbsent(one) - isAbsent(other)), each => each.id);

@@ -36,17 +36,17 @@ internal sealed class DecisionLoad : IAsyncDisposable
 
     private DurableTaskClient Workflows => _node.Services.GetRequiredService<DurableTaskClient>();
 
-    public async Task RunAsync(ReleaseDefaults defaults, int seed, int rounds)
+    public async Task RunAsync(int seed, int rounds)
     {
         var random = new Random(seed);
         var openings = DecisionPlan.Accounts.Select(account => new PlanStep(account, 50));
         await RequestAsync(_node.Cluster, new("opening", DecisionSite.Request, [.. openings]));
-        await StartInstanceAsync(defaults, random.Next());
-        await StartInstanceAsync(defaults, random.Next());
+        await StartInstanceAsync(random.Next());
+        await StartInstanceAsync(random.Next());
         for (var round = 0; round < rounds; round++)
         {
             var plans = Enumerable.Range(0, DecisionsPerRound)
-                .Select(number => DecisionPlan.Generate($"{round}.{number}", random, defaults > ReleaseDefaults.V0_10)).ToList();
+                .Select(number => DecisionPlan.Generate($"{round}.{number}", random)).ToList();
             var began = Tick();
             await Task.WhenAll(plans.Select((plan, number) => Task.Run(() => SendAsync(plan, _instances[number % 2]))));
             await CollectAsync(plans.FindAll(plan => plan.Site is DecisionSite.Handler or DecisionSite.Workflow), began);
@@ -82,7 +82,7 @@ internal sealed class DecisionLoad : IAsyncDisposable
             await RequestAsync(first, new($"{round}.kept", DecisionSite.Store, [new(account, 1)]));
             await RequestAsync(second, new($"{round}.unseen", DecisionSite.Store, [new(account, 10_000)]));
             await DecideAsync(first, new($"{round}.covered", site, [new(account, -10_000)]));
-            var plans = Enumerable.Range(0, DecisionsPerRound).Select(number => DecisionPlan.Generate($"{round}.{number}", random, true));
+            var plans = Enumerable.Range(0, DecisionsPerRound).Select(number => DecisionPlan.Generate($"{round}.{number}", random));
             foreach (var plan in plans.Where(plan => plan.Site is DecisionSite.Store or DecisionSite.Request))
             {
                 await RequestAsync(random.Next(2) == 0 ? first : second, plan);
@@ -106,16 +106,16 @@ internal sealed class DecisionLoad : IAsyncDisposable
 
     private long Tick() => Interlocked.Increment(ref _tick);
 
-    private async Task StartInstanceAsync(ReleaseDefaults defaults, int seed)
+    private async Task StartInstanceAsync(int seed)
     {
         var own = ((ActorClusterClient)_node.Cluster).Calls;
         var transport = new FlakyTransport(_node.Services.GetRequiredService<ClusterNode>().CreateTransport(), seed);
         var calls = new ClusterCalls(transport, own.RetryFor) { Skipping = own.Skipping, Faults = own.Faults };
         UnreadStates.Of(calls).ReadsAfterMiss = 0;
-        await StartInstanceAsync(defaults, new ActorClusterClient(calls));
+        await StartInstanceAsync(new ActorClusterClient(calls));
     }
 
-    private async Task StartInstanceAsync(ReleaseDefaults defaults, ActorClusterClient client)
+    private async Task StartInstanceAsync(ActorClusterClient client)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => client);
@@ -125,7 +125,7 @@ internal sealed class DecisionLoad : IAsyncDisposable
             builder.Services.AddSingleton(faults);
         }
 
-        _application.AddTo(builder.Services, defaults);
+        _application.AddTo(builder.Services);
         _instances.Add(builder.Build());
         await Task.Run(() => _instances[^1].StartAsync());
     }
@@ -139,7 +139,7 @@ internal sealed class DecisionLoad : IAsyncDisposable
             return;
         }
 
-        await StartInstanceAsync(ReleaseDefaults.V0_11, client);
+        await StartInstanceAsync(client);
         var began = Tick();
         await SendAsync(plan, _instances[^1]);
         await CollectAsync([plan], began);
@@ -150,8 +150,6 @@ internal sealed class DecisionLoad : IAsyncDisposable
     {
         var calls = new ClusterCalls(new FlakyTransport(new CurrentNode(_node), seed), ((ActorClusterClient)_node.Cluster).Calls.RetryFor);
         calls.State.Get<Refusals>().Declared = [new(typeof(PlannedDecisions.ShortfallException), Status: null)];
-        calls.State.Get<Refusals>().AreRequired = true;
-        UnreadStates.Of(calls).AreOn = true;
         UnreadStates.Of(calls).ReadsAfterMiss = 0;
         return new(calls);
     }

@@ -37,19 +37,19 @@ internal sealed record DecisionPlan(string Id, DecisionSite Site, PlanStep[] Ste
     /// <summary>Whether another caller changes all its accounts after the first step of its first run.</summary>
     public bool IsOvertaken { get; init; }
 
-    /// <summary>Whether its code catches the failure of a step, and goes on. Only the defaults of 0.11 make that safe.</summary>
+    /// <summary>Whether its code catches the failure of a step, and goes on.</summary>
     public bool IgnoresFailures { get; init; }
 
-    public static DecisionPlan Generate(string id, Random random, bool declaresRefusals)
+    public static DecisionPlan Generate(string id, Random random)
     {
         var site = (DecisionSite)random.Next(4);
         var accounts = Accounts.OrderBy(_ => random.Next()).Take(site == DecisionSite.Store ? 1 : random.Next(1, 4)).ToList();
         var isCommit = site != DecisionSite.Store;
-        PlanStep[] steps = [.. accounts.Select(account => new PlanStep(account, NextChange(), isCommit && declaresRefusals && OneIn(4)))];
+        PlanStep[] steps = [.. accounts.Select(account => new PlanStep(account, NextChange(), isCommit && OneIn(4)))];
         return new(id, site, steps, isCommit && OneIn(3) ? random.Next(200) : 0)
         {
             IsOvertaken = isCommit && OneIn(3),
-            IgnoresFailures = isCommit && declaresRefusals && OneIn(3),
+            IgnoresFailures = isCommit && OneIn(3),
         };
 
         bool OneIn(int count) => random.Next(count) == 0;

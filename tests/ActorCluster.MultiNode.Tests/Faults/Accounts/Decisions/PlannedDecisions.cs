@@ -30,9 +30,9 @@ internal sealed class PlannedDecisions(Func<DecisionPlan, Task> overtake)
         return JsonSerializer.Serialize(seen);
     }
 
-    public void AddTo(IServiceCollection services, ReleaseDefaults defaults)
+    public void AddTo(IServiceCollection services)
     {
-        services.AddActorClusterService("decisions", defaults).AddRefusal<ShortfallException>().AddAggregate<Account>().AddSingleton(this);
+        services.AddActorClusterService("decisions").AddRefusal<ShortfallException>().AddAggregate<Account>().AddSingleton(this);
         services.AddConsumer<Handler>(Topic, Group, consumer =>
         {
             consumer.Group = new() { MaxAttempts = 1 };

@@ -14,10 +14,8 @@ public sealed class SeededDecisionTests(ITestOutputHelper output)
 {
     private const int Rounds = 10;
 
-    [Theory]
-    [InlineData(ReleaseDefaults.V0_10)]
-    [InlineData(ReleaseDefaults.V0_11)]
-    public async Task One_order_of_instants_explains_every_result_and_refusal(ReleaseDefaults defaults)
+    [Fact]
+    public async Task One_order_of_instants_explains_every_result_and_refusal()
     {
         foreach (var seed in Tier.Seeds(1, Tier.Pick(1, 15)))
         {
@@ -26,7 +24,7 @@ public sealed class SeededDecisionTests(ITestOutputHelper output)
                 await using var node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
                 await using var load = new DecisionLoad(node);
 
-                await load.RunAsync(defaults, seed, Rounds);
+                await load.RunAsync(seed, Rounds);
 
                 var violations = await load.JudgeAsync();
                 var ends = load.Calls.CountBy(call => $"{call.Plan.Site} {call.End}").OrderBy(count => count.Key, StringComparer.Ordinal);
@@ -43,7 +41,7 @@ public sealed class SeededDecisionTests(ITestOutputHelper output)
         foreach (var seed in Tier.Seeds(1, Tier.Pick(1, 10)))
         {
             await using var node = await ActorClusterTestHost.StartAsync(services =>
-                services.AddActorClusterService("decisions", ReleaseDefaults.V0_11).AddWorkflowClient());
+                services.AddActorClusterService("decisions").AddWorkflowClient());
             await using var load = new DecisionLoad(node);
 
             await load.RunWithRestoresAsync(seed, rounds: 4);

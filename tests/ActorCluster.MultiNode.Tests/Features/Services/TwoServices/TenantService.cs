@@ -23,7 +23,7 @@ internal static class TenantService
         builder.Logging.AddSimpleConsole()
             .AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Microsoft.EntityFrameworkCore", LogLevel.Warning);
         builder.Services.AddRoutingCore().AddActorClusterClient(endpoints);
-        builder.Services.AddActorClusterService(name, ReleaseDefaults.V0_11);
+        builder.Services.AddActorClusterService(name);
         builder.Services.RequireSpaceScope().AddAggregate<TAggregate>();
         builder.Services.AddDbContext<TenantDb<TAggregate>>(db => db.UseSqlite($"Data Source={name}.db"))
             .AddAggregateTables<TenantDb<TAggregate>>(Tenants);

@@ -80,13 +80,13 @@ public sealed class CorrectCodeTests
         IStreamsClient streams = null!;
         await using var host = await ActorClusterTestHost.StartAsync(services => ScriptedHandler.Add(
             services,
-            async (received, _) => received.Commit.Append(await streams.LoadAsync<Tally>("tallies", "all"), new Counted()),
+            async (received, _) => received.Commit.AppendUnchecked(await streams.Of<Tally>("tallies").LoadAsync("all"), new Counted()),
             options => options.Concurrency = Orders));
         streams = host.Cluster.Streams;
         await host.Cluster.Topics.PublishAsync("t", [.. Enumerable.Range(0, Orders).Select(i => NewEvent.Of("placed", $"{i}", i))]);
         await host.Clock.SettleAsync();
 
-        Assert.Equal(Orders, (await streams.LoadAsync<Tally>("tallies", "all")).State.Count);
+        Assert.Equal(Orders, (await streams.Of<Tally>("tallies").LoadAsync("all")).State!.Count);
         Assert.Equal(2, faults.Injected.Count);
     });
 

@@ -1,34 +1,31 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client.Legacy.Topics;
+namespace ActorCluster.Client.Topics.Declarations;
 
-/// <summary>Finds the application's classes of events under a base class, an interface or <c>object</c>.</summary>
+/// <summary>Finds the classes of undeclared events under a base class, an interface or <c>object</c>.</summary>
 internal static class EventClasses
 {
     private static readonly ConcurrentDictionary<(Type Base, Assembly Home), EventClass[]> s_under = new();
 
-    /// <summary>The concrete classes that are assignable to a type, except those that one of the others upcasts.</summary>
+    /// <summary>
+    /// The concrete classes that are assignable to a type, in its own assembly and in the reader's. A class that one of the others upcasts
+    /// is left out.
+    /// </summary>
     /// <param name="baseType">The type.</param>
     /// <param name="home">The assembly of the aggregate or handler.</param>
     public static IReadOnlyList<EventClass> Under(Type baseType, Assembly home) => s_under.GetOrAdd((baseType, home), static key =>
     {
-        var found = ApplicationCode.Around([key.Home, key.Base.Assembly]).Assemblies.SelectMany(TypesOf)
+        Assembly[] assemblies = TypeFields.IsOfFramework(key.Base) ? [key.Home] : [key.Home, key.Base.Assembly];
+        var found = assemblies.Distinct().SelectMany(TypesOf)
             .Where(type => key.Base.IsAssignableFrom(type) && CanBeEvent(type))
             .Select(EventClass.Unchecked)
             .ToList();
         var upcasting = found.FindAll(each => each.StoredTypes.Count > 1);
         return [.. found.Where(each => !upcasting.Exists(newer => newer.Upcasts(each.Type)))];
     });
-
-    /// <summary>The classes that read a stored type. Under <c>object</c>, those of <paramref name="home"/> hide the libraries'.</summary>
-    public static IReadOnlyList<EventClass> Find(string storedType, Type baseType, Assembly home)
-    {
-        var found = Under(baseType, home).Where(each => each.StoredTypes.Contains(storedType)).ToList();
-        var own = found.FindAll(each => each.Type.Assembly == home);
-        return baseType == typeof(object) && own.Count > 0 ? own : found;
-    }
 
     private static bool CanBeEvent(Type type) => type is { IsAbstract: false, IsEnum: false, ContainsGenericParameters: false }
         && !type.IsAssignableTo(typeof(Delegate)) && IsLoadableAnd(() => EventClass.Unchecked(type).Name is not null);

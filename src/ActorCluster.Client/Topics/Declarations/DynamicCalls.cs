@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.CSharp.RuntimeBinder;
 
-namespace ActorCluster.Client.Legacy.Topics;
+namespace ActorCluster.Client.Topics.Declarations;
 
 /// <summary>What an <c>Apply</c> for a base type does with an event.</summary>
 internal enum ApplyRole

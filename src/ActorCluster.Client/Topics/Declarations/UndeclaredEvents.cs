@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client.Topics.Streams;
 
-namespace ActorCluster.Client.Legacy.Topics;
+namespace ActorCluster.Client.Topics.Declarations;
 
-/// <summary>Searches the application for the event classes of an aggregate whose events have no <see cref="TopicAttribute"/>.</summary>
+/// <summary>The event classes of an aggregate whose events have no <see cref="TopicAttribute"/>.</summary>
 internal sealed class UndeclaredEvents<T>
     where T : class
 {
@@ -24,17 +24,6 @@ internal sealed class UndeclaredEvents<T>
     /// <summary>The classes that were found so far.</summary>
     public IEnumerable<EventClass> Classes => _byStoredType.Values.OfType<EventClass>();
 
-    public static void RequireNoNamesake(EventClass reader, StreamEvent stored)
-    {
-        if (reader.NamesakeOf(stored) is { } writer)
-        {
-            throw new InvalidOperationException(
-                $"there are two classes for events of type '{stored.Type}': version {stored.Version} is a {writer}, and "
-                + $"{typeof(T).Name} would read it as a {reader.Type}. If that is right, give the latter "
-                + $"[EventType(\"{stored.Type}\")]; otherwise read both with an [Upcast(\"{stored.Type}\")]");
-        }
-    }
-
     public EventClass? ClassOf(string storedType) => _byStoredType.TryGetValue(storedType, out var known) ? known : Search(storedType);
 
     private void Add(ApplyMethod<T> method)
@@ -44,7 +33,9 @@ internal sealed class UndeclaredEvents<T>
         var subclasses = isAbstract ? EventClasses.Under(method.EventType, typeof(T).Assembly) : [];
         if (isAbstract ? subclasses.Count == 0 : own.Name is null)
         {
-            var cause = isAbstract ? $"no class of the application is a {own.Type.Name}" : $"a {own.Type.Name} needs an [EventType]";
+            var cause = isAbstract
+                ? $"no class in its project, or in that of {typeof(T).Name}, is a {own.Type.Name}"
+                : $"a {own.Type.Name} needs an [EventType]";
             throw new InvalidOperationException($"{method} can never be called: {cause}");
         }
 
@@ -61,12 +52,13 @@ internal sealed class UndeclaredEvents<T>
         }
     }
 
-    /// <summary>Subclasses of concrete classes are rare, so the application is searched for them only when a type is unknown.</summary>
+    /// <summary>Subclasses of concrete classes are rare, so they are searched for only when a type is unknown.</summary>
     private EventClass? Search(string storedType)
     {
         var readers = _methods.Select(method => method.EventType).Where(type => type is { IsSealed: false, IsAbstract: false })
             .Concat(_firstEvents)
-            .SelectMany(type => EventClasses.Find(storedType, type, typeof(T).Assembly)).DistinctBy(reader => reader.Type).ToList();
+            .SelectMany(type => EventClasses.Under(type, typeof(T).Assembly))
+            .Where(reader => reader.StoredTypes.Contains(storedType)).DistinctBy(reader => reader.Type).ToList();
         var found = readers switch
         {
             [] => null,
