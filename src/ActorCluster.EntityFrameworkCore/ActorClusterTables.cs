@@ -36,32 +36,35 @@ public static class ActorClusterTables
         return model;
     }
 
-    /// <summary>Adds an aggregate's table with <see cref="AggregateMapping.Compatible"/>.</summary>
-    /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
-    /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
-    /// <returns>The entity's builder, for indexes and names.</returns>
-    /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
-    public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(this ModelBuilder model, string? topic = null)
-        where TAggregate : class => model.AggregateTable<TAggregate>(AggregateMapping.Compatible, topic);
-
     /// <summary>
     /// Adds a read-only table with one row for each stream of an aggregate, and a column for each member that holds data.
     /// <see cref="DbContextServices.AddAggregateTables"/> keeps it up to date. The table's key is the stream's key.
     /// </summary>
     /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
-    /// <param name="mapping">How the members become columns.</param>
     /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
     /// <returns>The entity's builder, for indexes and names.</returns>
+    /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
+    public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(this ModelBuilder model, string? topic = null)
+        where TAggregate : class
+    {
+        ArgumentNullException.ThrowIfNull(model);
+        var entity = model.Entity<TAggregate>();
+        AggregateModel.Configure(entity, topic);
+        return entity;
+    }
+
+    /// <summary>The same as <see cref="AggregateTable{TAggregate}(ModelBuilder, string)"/>.</summary>
+    /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
+    /// <param name="mapping">The only mapping.</param>
+    /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
     /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
     [OverloadResolutionPriority(-1)]
     public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(
         this ModelBuilder model, AggregateMapping mapping, string? topic = null)
         where TAggregate : class
     {
-        ArgumentNullException.ThrowIfNull(model);
-        var entity = model.Entity<TAggregate>();
-        AggregateModel.Configure(entity, mapping, topic);
-        return entity;
+        ArgumentOutOfRangeException.ThrowIfNotEqual((int)mapping, (int)AggregateMapping.ComplexTypes, nameof(mapping));
+        return model.AggregateTable<TAggregate>(topic);
     }
 
     /// <summary>

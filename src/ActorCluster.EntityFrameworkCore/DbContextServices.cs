@@ -10,6 +10,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Deduplication;
+using ActorCluster.EntityFrameworkCore.Legacy.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 using ActorCluster.EntityFrameworkCore.Relay;
@@ -89,7 +90,7 @@ public static class DbContextServices
         services.AddOnce(host =>
         {
             var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, LogOf(host))));
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern)));
             var calls = ClusterOf(host).Client?.Calls;
             foreach (var table in tables.All)
             {
@@ -100,6 +101,7 @@ public static class DbContextServices
             return tables;
         });
         services.ConfigureDbContext<TContext>(options => options.UseAggregateTables());
+        services.AddSingleton<IHostedWork>(host => new EarlierColumns(DatabaseOf<TContext>(host), LogOf(host)));
         return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
     }
 

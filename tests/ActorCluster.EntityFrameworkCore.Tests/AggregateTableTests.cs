@@ -353,6 +353,10 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     {
         public int Price { get; } = 100 * price;
 
+        /// <summary>A member without a column makes queries call the constructor.</summary>
+        [System.ComponentModel.DataAnnotations.Schema.NotMapped]
+        public string Note { get; } = "";
+
         public static Fare Create(Planned planned) => new(1);
     }
 

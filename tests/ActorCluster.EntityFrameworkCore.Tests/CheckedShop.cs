@@ -153,7 +153,7 @@ public sealed class CheckedShop : IAsyncLifetime
         public bool HasPack { get; init; } = true;
 
         public static EntityTypeBuilder<T> Table<T>(ModelBuilder model, int version)
-            where T : class => model.AggregateTable<T>(AggregateMapping.ComplexTypes).ToTable("Orders").HasCodeVersion(version);
+            where T : class => model.AggregateTable<T>().ToTable("Orders").HasCodeVersion(version);
 
         public Build With<T>(int version)
             where T : class => this with { Aggregate = services => services.AddAggregate<T>(), Model = model => Table<T>(model, version) };

@@ -142,13 +142,11 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Theory]
-    [InlineData(AggregateMapping.Compatible, "complex")]
-    [InlineData(AggregateMapping.Compatible, "owned")]
-    [InlineData(AggregateMapping.ComplexTypes, "complex")]
-    [InlineData(AggregateMapping.ComplexTypes, "owned")]
-    public async Task The_applications_own_complex_and_owned_types_replace_the_tables_mapping(AggregateMapping mapping, string kind)
+    [InlineData("complex")]
+    [InlineData("owned")]
+    public async Task The_applications_own_complex_and_owned_types_replace_the_tables_mapping(string kind)
     {
-        var app = await StartWithAsync(model => s_ownMappings[kind](model.AggregateTable<Parcel>(mapping)));
+        var app = await StartWithAsync(model => s_ownMappings[kind](model.AggregateTable<Parcel>()));
         using var scope = SpaceScope.Enter(Space);
         await FillAsync<Parcel>(app, 1);
         var state = await FillAsync<Parcel>(app, 60);
@@ -164,7 +162,7 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task A_field_without_a_column_is_initialized_and_the_initial_values_of_the_others_do_not_survive()
     {
-        var app = await StartWithAsync(model => model.AggregateTable<Route>(AggregateMapping.ComplexTypes));
+        var app = await StartWithAsync(model => model.AggregateTable<Route>());
         using var scope = SpaceScope.Enter(Space);
         var state = await FillAsync<Route>(app, 1);
 
@@ -175,7 +173,7 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public void SQL_Server_gets_a_binary_collation_exact_decimals_and_long_durations()
     {
-        var options = OptionsOf(model => model.AggregateTable<Cart>(AggregateMapping.ComplexTypes))
+        var options = OptionsOf(model => model.AggregateTable<Cart>())
             .UseAggregateTables().ReplaceService<IDatabaseProvider, NamedAsSqlServer>();
         using var db = new ModelDb(options.Options);
         var carts = db.GetService<IDesignTimeModel>().Model.FindEntityType(typeof(Cart))!;
@@ -189,12 +187,12 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public void A_context_without_the_services_says_what_it_lacks()
     {
-        using var db = new ModelDb(OptionsOf(model => model.AggregateTable<Cart>(AggregateMapping.ComplexTypes)).Options);
+        using var db = new ModelDb(OptionsOf(model => model.AggregateTable<Cart>()).Options);
         Assert.Contains("UseAggregateTables()", Assert.Throws<InvalidOperationException>(() => db.Model).Message);
     }
 
     [Fact]
-    public async Task A_columns_default_does_not_replace_a_zero_in_SaveChanges_and_needs_no_migration()
+    public async Task A_columns_default_does_not_replace_a_zero_in_SaveChanges()
     {
         Action<ModelBuilder> build = model => model.AggregateTable<Parcel>().HasKey(parcel => parcel.Id);
         build += model => model.Entity<Parcel>().Property(parcel => parcel.Number).HasDefaultValue(5);
@@ -204,27 +202,19 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
 
         await using var db = app.NewContext<ModelDb>();
         Assert.Equal(0, (await db.Set<Parcel>().SingleAsync()).Number);
-        await using var before = new ModelDb(OptionsOf(build).Options);
-        await using var after = new ModelDb(OptionsOf(build).UseAggregateTables().Options);
-        var differ = after.GetService<Microsoft.EntityFrameworkCore.Migrations.IMigrationsModelDiffer>();
-        Assert.False(differ.HasDifferences(SchemaOf(before), SchemaOf(after)));
-
-        static IRelationalModel SchemaOf(DbContext db) => db.GetService<IDesignTimeModel>().Model.GetRelationalModel();
     }
 
     [Fact]
     public async Task A_foreign_key_from_the_table_does_not_cascade_in_silence()
     {
-        await using var db = new ModelDb(OptionsOf(model => KeyOf(model, AggregateMapping.ComplexTypes)).UseAggregateTables().Options);
+        await using var db = new ModelDb(OptionsOf(model => KeyOf(model)).UseAggregateTables().Options);
         Assert.Equal(DeleteBehavior.Restrict, db.Model.FindEntityType(typeof(Parcel))!.GetForeignKeys().Single().DeleteBehavior);
 
-        await StartWithAsync(model => KeyOf(model, AggregateMapping.Compatible));
-        await Log.WaitForAsync("deleting a Depot would delete or change rows of Parcel");
-        var starting = StartWithAsync(model => KeyOf(model, AggregateMapping.ComplexTypes).OnDelete(DeleteBehavior.Cascade));
+        var starting = StartWithAsync(model => KeyOf(model).OnDelete(DeleteBehavior.Cascade));
         Assert.Contains("DeleteBehavior.Restrict", (await Assert.ThrowsAsync<InvalidOperationException>(() => starting)).Message);
 
-        static ReferenceCollectionBuilder KeyOf(ModelBuilder model, AggregateMapping mapping) =>
-            model.AggregateTable<Parcel>(mapping).HasOne<Depot>().WithMany().HasForeignKey(parcel => parcel.Number);
+        static ReferenceCollectionBuilder KeyOf(ModelBuilder model) =>
+            model.AggregateTable<Parcel>().HasOne<Depot>().WithMany().HasForeignKey(parcel => parcel.Number);
     }
 
     private static DbContextOptionsBuilder<ModelDb> OptionsOf(Action<ModelBuilder> build) =>
@@ -249,7 +239,7 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     {
         var number = Interlocked.Increment(ref s_boxes);
         s_boxed[number] = value;
-        var app = await StartWithAsync(model => model.AggregateTable<Box<T>>(AggregateMapping.ComplexTypes).ToTable("Boxes"));
+        var app = await StartWithAsync(model => model.AggregateTable<Box<T>>().ToTable("Boxes"));
         using var scope = SpaceScope.Enter(Space);
         await FillAsync<Box<T>>(app, number);
         return app.NewContext<ModelDb>();

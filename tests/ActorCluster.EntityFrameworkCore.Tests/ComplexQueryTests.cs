@@ -11,7 +11,7 @@ using static ActorCluster.Tests.EntityFrameworkCore.Carts;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
-/// <summary>Holds a table with <see cref="AggregateMapping.ComplexTypes"/> against LINQ over the folded states.</summary>
+/// <summary>Holds an aggregate's table against LINQ over the folded states.</summary>
 public sealed class ComplexQueryTests(SharedNode node) : DatabaseTest(node)
 {
     private static readonly JsonSerializerOptions s_json = new() { Converters = { new PlainDecimals() } };
@@ -179,7 +179,7 @@ public sealed class ComplexQueryTests(SharedNode node) : DatabaseTest(node)
     private sealed class CartDb(DbContextOptions<CartDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.AddActorClusterTables().AggregateTable<Cart>(AggregateMapping.ComplexTypes);
+            modelBuilder.AddActorClusterTables().AggregateTable<Cart>();
     }
 
     private sealed class SaveHook : SaveChangesInterceptor;

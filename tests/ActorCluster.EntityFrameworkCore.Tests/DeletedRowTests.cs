@@ -72,12 +72,9 @@ public sealed class DeletedRowTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_ShouldDelete_that_nothing_would_call_fails_the_start_of_a_new_table_and_warns_for_a_released_one()
+    public async Task A_ShouldDelete_that_nothing_would_call_fails_the_start()
     {
-        await StartWithAsync(model => model.AggregateTable<Ported>());
-        await Log.WaitForAsync("Ported.ShouldDelete is never called");
-
-        var starting = StartWithAsync(model => model.AggregateTable<Ported>(AggregateMapping.ComplexTypes));
+        var starting = StartWithAsync(model => model.AggregateTable<Ported>());
         Assert.Contains("DeleteRowWhen", (await Assert.ThrowsAsync<InvalidOperationException>(() => starting)).Message);
     }
 
@@ -94,7 +91,7 @@ public sealed class DeletedRowTests(SharedNode node) : DatabaseTest(node)
     }
 
     private Task<Instance> StartAsync(Func<Ticket, bool> condition) =>
-        StartWithAsync(model => model.AggregateTable<Ticket>(AggregateMapping.ComplexTypes).DeleteRowWhen(condition));
+        StartWithAsync(model => model.AggregateTable<Ticket>().DeleteRowWhen(condition));
 
     private async Task<Instance> StartWithAsync(Action<ModelBuilder> build)
     {

@@ -14,7 +14,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
 {
     [Theory]
     [InlineData("complex", "Limit.Cents 0 -> 7", "\"Limit_Cents\" = 0")]
-    [InlineData("compatible", "Tags", "\"Tags\" = NULL")]
+    [InlineData("complex", "Tags", "\"Tags\" = NULL")]
     [InlineData("owned", "Home.City x -> Zoë", "\"Home_City\" = 'x'")]
     [InlineData("owned", "Earlier [] -> [{", "\"Earlier\" = '[]'")]
     [InlineData("own key", "Name null -> ann", "\"Name\" = NULL")]
@@ -50,7 +50,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task The_order_and_the_rounding_of_owned_rows_are_no_difference()
     {
-        Action<ModelBuilder> model = builder => builder.AggregateTable<Cart>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1)
+        Action<ModelBuilder> model = builder => builder.AggregateTable<Cart>(Topic).HasCodeVersion(1)
             .OwnsMany(cart => cart.Lines, lines =>
             {
                 lines.ToTable("Lines").HasKey("Id");
@@ -70,7 +70,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task The_order_of_a_set_is_no_difference()
     {
-        Action<ModelBuilder> model = builder => builder.AggregateTable<Article>(AggregateMapping.ComplexTypes, Topic).HasCodeVersion(1);
+        Action<ModelBuilder> model = builder => builder.AggregateTable<Article>(Topic).HasCodeVersion(1);
         var app = await StartAsync<ModelDb>(services => Add(services, model));
         await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Opened("ann")]);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Article>();
@@ -153,8 +153,7 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
 
     private void Map(ModelBuilder model, string mapping)
     {
-        var columns = mapping == "compatible" ? AggregateMapping.Compatible : AggregateMapping.ComplexTypes;
-        var table = model.AggregateTable<Account>(columns, Topic);
+        var table = model.AggregateTable<Account>(Topic);
         table.Property(account => account.Share).HasPrecision(10, 2);
         table.Property(account => account.Name).HasMaxLength(20);
         if (mapping == "owned")

@@ -42,6 +42,6 @@ public sealed class SiblingAggregateTests
     private sealed class FleetDb(DbContextOptions<FleetDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.AddActorClusterTables().AggregateTable<Car>(AggregateMapping.ComplexTypes);
+            modelBuilder.AddActorClusterTables().AggregateTable<Car>();
     }
 }

@@ -29,7 +29,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task An_error_without_a_code_parks_no_stream()
     {
-        var app = await StartAsync(model => model.AggregateTable<Stay>(AggregateMapping.ComplexTypes, Topic), new NoRoom());
+        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic), new NoRoom());
         await BookAsync("a", "ann");
         await Log.WaitForAsync("no room");
         Assert.DoesNotContain(Log.Lines, line => line.Contains("has parked a stream"));
@@ -40,7 +40,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task A_converters_error_parks_one_stream()
     {
-        var app = await StartAsync(model => model.AggregateTable<Stay>(AggregateMapping.ComplexTypes, Topic)
+        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic)
             .Property(stay => stay.Guest).HasConversion(guest => guest.Substring(2), text => text));
         await BookAsync("a", "x");
         await BookAsync("b", "bob");
@@ -49,14 +49,12 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal("b", db.Set<Stay>().Single().Guest);
     }
 
-    [Theory]
-    [InlineData(AggregateMapping.Compatible)]
-    [InlineData(AggregateMapping.ComplexTypes)]
-    public async Task A_time_goes_into_a_column_that_is_declared_without_a_zone(AggregateMapping mapping)
+    [Fact]
+    public async Task A_time_goes_into_a_column_that_is_declared_without_a_zone()
     {
         var app = await StartAsync(model =>
         {
-            var table = model.AggregateTable<Stay>(mapping, Topic);
+            var table = model.AggregateTable<Stay>(Topic);
             table.Property(stay => stay.From).HasColumnType("timestamp");
             table.Property(stay => stay.Until).HasColumnType(IsPostgres ? "timestamp(3) without time zone" : "timestamp(3)");
         });
@@ -72,7 +70,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     public async Task A_query_by_an_ID_with_a_factory_shows_the_line_that_maps_it()
     {
         var room = RoomId.From(7);
-        var app = await StartAsync(model => model.AggregateTable<Room>(AggregateMapping.ComplexTypes, Topic));
+        var app = await StartAsync(model => model.AggregateTable<Room>(Topic));
         await using (var unmapped = app.NewContext<ModelDb>())
         {
             Assert.Contains(
@@ -84,7 +82,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
         Connection = OtherDatabase();
         app = await StartAsync(model =>
         {
-            model.AggregateTable<Room>(AggregateMapping.ComplexTypes, Topic);
+            model.AggregateTable<Room>(Topic);
             model.Entity<Room>().Property(row => row.Number).HasConversion(id => id.Value, value => RoomId.From(value));
         });
         await BookAsync("a", "ann");

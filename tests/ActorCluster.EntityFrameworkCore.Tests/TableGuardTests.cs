@@ -68,25 +68,13 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_typed_ID_around_a_string_can_be_ordered()
-    {
-        await using var db = await FillAsync<BillDb, Bill>();
-        using var scope = SpaceScope.Enter(Space);
-
-        var payers = await db.Set<Bill>().OrderByDescending(bill => bill.Payer).Select(bill => bill.Payer).ToListAsync();
-
-        Assert.Equal(payers.OrderByDescending(payer => payer.Name).ToList(), payers);
-        Assert.NotEqual(payers[0], payers[^1]);
-    }
-
-    [Fact]
     public async Task A_member_that_the_application_maps_itself_can_be_compared()
     {
         await using var db = await FillAsync<MappedDb, Bill>();
         using var scope = SpaceScope.Enter(Space);
-        var large = await db.Set<Bill>().Where(bill => bill.Total.Amount > 50).Select(bill => new { bill.Id, bill.Tip }).SingleAsync();
+        var large = await db.Set<Bill>().Where(bill => bill.Total > Fifty).Select(bill => new { bill.Id, bill.Tip }).SingleAsync();
         Assert.Equal(("100", (Money?)new Money(10)), (large.Id, large.Tip));
-        Assert.Equal("9", await db.Set<Bill>().OrderByDescending(bill => bill.Payer).Select(bill => bill.Id).FirstAsync());
+        Assert.Equal("9", await db.Set<Bill>().OrderBy(bill => bill.Total).Select(bill => bill.Id).FirstAsync());
     }
 
     [Fact]
@@ -124,34 +112,23 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task JSON_text_is_that_of_release_0_8_unless_only_the_clients_options_can_store_the_value()
+    public async Task JSON_text_needs_the_options_that_have_written_it_and_may_be_empty_after_a_migration()
     {
         await using var db = await FillAsync<LetterDb, Letter>(ClientWithOptions());
         using var scope = SpaceScope.Enter(Space);
         var letters = db.Set<Letter>().AsNoTracking().Where(letter => letter.Id == "9");
-        Assert.Equal(("bob", new Delivery(DayOfWeek.Friday)), (letters.Single().Seal.Open(), letters.Single().Delivery));
-        var text = await db.Database.SqlQueryRaw<string>("""SELECT "Delivery" AS "Value" FROM "Letter" """).FirstAsync();
-        Assert.Equal("""{"value":{"firstDay":5}}""", text);
+        Assert.Equal("bob", letters.Single().Seal.Open());
 
         await _app.Host.StopAsync();
-        var released = """{"value":{"firstDay":1}}""";
-        await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Delivery" = {released}""");
-        Assert.Equal(new(DayOfWeek.Monday), letters.Single().Delivery);
-
-        var ann = new Payer("ann");
-        var releasedId = """{"value":{"name":"ann"}}""";
-        await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Payer" = {releasedId} WHERE "Id" = '9'""");
-        Assert.Equal(3, await db.Set<Letter>().CountAsync(letter => letter.Payer == ann));
-
-        await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Delivery" = {string.Empty}""");
-        Assert.Equal(default, letters.Single().Delivery);
+        await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Seal" = {string.Empty}""");
+        Assert.Null(letters.Single().Seal);
 
         // A program without the options would find no member of this name, and return Sunday.
         Assert.Throws<JsonException>(() => JsonColumn.Read<string, Delivery>("""{"value":{"first_day":5},"custom":true}"""));
     }
 
     [Fact]
-    public async Task JSON_text_follows_the_clients_options_in_a_table_with_complex_types()
+    public async Task JSON_text_follows_the_clients_options()
     {
         await using var db = await FillAsync<RoundDb, Round>(ClientWithOptions());
         using var scope = SpaceScope.Enter(Space);
@@ -164,7 +141,7 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task The_converters_that_a_compiled_model_repeats_use_only_public_members_and_take_any_default()
     {
-        await using var db = new BillDb(new DbContextOptionsBuilder<BillDb>().UseSqlite().Options);
+        await using var db = new BillDb(new DbContextOptionsBuilder<BillDb>().UseSqlite().UseAggregateTables().Options);
         var converters = db.Model.FindEntityType(typeof(Bill))!.GetProperties().Select(column => column.GetValueConverter()).ToList();
         var calls = new CalledMethods();
         converters.ForEach(converter => calls.Visit(converter?.ConvertToProviderExpression));
@@ -204,6 +181,8 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     [Topic("bills")]
     internal sealed record Billed(decimal Total, string Payer);
 
+    /// <summary>Its converter makes it JSON text.</summary>
+    [JsonConverter(typeof(MoneyConverter))]
     internal readonly record struct Money(decimal Amount)
     {
         public static bool operator >(Money one, Money other) => one.Amount > other.Amount;
@@ -254,14 +233,22 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         public string Open() => _text;
     }
 
-    internal sealed record Letter(string Id, Seal Seal, Delivery Delivery, Payer Payer)
+    internal sealed record Letter(string Id, Seal Seal)
     {
-        public static Letter Create(Billed billed) => new("", Seal.Of(billed.Payer), new(DayOfWeek.Friday), new(billed.Payer));
+        public static Letter Create(Billed billed) => new("", Seal.Of(billed.Payer));
     }
 
     internal sealed record Round(string Id, List<Delivery> Deliveries)
     {
         public static Round Create(Billed billed) => new("", [new(DayOfWeek.Friday)]);
+    }
+
+    private sealed class MoneyConverter : JsonConverter<Money>
+    {
+        public override Money Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => new(reader.GetDecimal());
+
+        public override void Write(Utf8JsonWriter writer, Money value, JsonSerializerOptions options) =>
+            writer.WriteNumberValue(value.Amount);
     }
 
     private sealed class SealConverter : JsonConverter<Seal>
@@ -294,15 +281,14 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         protected override void OnModelCreating(ModelBuilder modelBuilder)
         {
             var bills = modelBuilder.AddActorClusterTables().AggregateTable<Bill>();
-            bills.ComplexProperty(bill => bill.Total);
-            bills.Property(bill => bill.Payer).HasConversion(payer => payer.Name, name => new(name));
+            bills.Property(bill => bill.Total).HasConversion(total => (double)total.Amount, amount => new((decimal)amount));
         }
     }
 
     private sealed class RoundDb(DbContextOptions<RoundDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.AddActorClusterTables().AggregateTable<Round>(AggregateMapping.ComplexTypes);
+            modelBuilder.AddActorClusterTables().AggregateTable<Round>();
     }
 
     private sealed class LetterDb(DbContextOptions<LetterDb> options) : DbContext(options)

@@ -91,8 +91,8 @@ public sealed class WaitAllTests : IDisposable
         protected override void OnModelCreating(ModelBuilder modelBuilder)
         {
             modelBuilder.AddActorClusterTables();
-            modelBuilder.AggregateTable<Shelf>(AggregateMapping.ComplexTypes);
-            modelBuilder.AggregateTable<Book>(AggregateMapping.ComplexTypes);
+            modelBuilder.AggregateTable<Shelf>();
+            modelBuilder.AggregateTable<Book>();
         }
     }
 }

@@ -103,7 +103,7 @@ public sealed class EveryReaderTests : IDisposable
     private async Task<ActorClusterTestHost> StartAsync(Seen seen)
     {
         var source = $"Data Source={Path.Combine(_folder.FullName, "app.db")};Pooling=false";
-        await using (var db = new ShapesDb(new DbContextOptionsBuilder<ShapesDb>().UseSqlite(source).Options))
+        await using (var db = new ShapesDb(new DbContextOptionsBuilder<ShapesDb>().UseSqlite(source).UseAggregateTables().Options))
         {
             await db.Database.EnsureCreatedAsync();
         }

@@ -55,6 +55,7 @@ public sealed partial class HistoryTests
             "ClassHeader: EventClass Events ProjectionHarness",
             "DynamicCalls: ApplyMethod",
             "EarlierCanceledRun: HistoryReplay WorkflowRuns",
+            "EarlierColumns: AggregateTable DbContextServices",
             "EarlierRules: EventStore RuleContext",
             "EventClasses: DeclaredTopic EventClass IdColumns",
             "FiledSegments: ActorLoader",

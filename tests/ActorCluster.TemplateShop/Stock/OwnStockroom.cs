@@ -75,6 +75,6 @@ internal sealed class OwnStockroom<T> : IStockroom
     private sealed class StockDb(DbContextOptions<StockDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.AddActorClusterTables().AggregateTable<T>(AggregateMapping.ComplexTypes);
+            modelBuilder.AddActorClusterTables().AggregateTable<T>();
     }
 }

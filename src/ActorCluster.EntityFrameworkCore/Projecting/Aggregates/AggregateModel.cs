@@ -6,7 +6,6 @@ using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -28,9 +27,8 @@ internal static class AggregateModel
     public const string CodeVersionAnnotation = "ActorCluster:CodeVersion";
 
     private const string TopicAnnotation = "ActorCluster:Topic";
-    private const string ComplexTypesAnnotation = "ActorCluster:ComplexTypes";
 
-    public static void Configure<T>(EntityTypeBuilder<T> entity, AggregateMapping mapping, string? topic)
+    public static void Configure<T>(EntityTypeBuilder<T> entity, string? topic)
         where T : class
     {
         var name = typeof(T).Name;
@@ -48,7 +46,8 @@ internal static class AggregateModel
         entity.HasAnnotation(TopicAnnotation, topic ?? declared);
         entity.Property<string>(Key);
         entity.HasKey(Key);
-        AddMembers(entity, mapping);
+        TableConventions.Require(entity.Metadata);
+        ComplexMembers.Prepare(entity.Metadata);
         entity.Property<string>(KeyHash).IsRequired().HasMaxLength(16);
         entity.Property<long>(Version);
         entity.Property<long>(Offset);
@@ -66,8 +65,6 @@ internal static class AggregateModel
         var root = type.ContainingEntityType.GetRootType();
         return IsAggregate(root) ? root : root.FindOwnership() is { } ownership ? TableOf(ownership.PrincipalEntityType) : null;
     }
-
-    public static bool HasComplexTypes(IReadOnlyEntityType table) => table[ComplexTypesAnnotation] is true;
 
     /// <summary>An entity, its subclasses, and all complex types inside them.</summary>
     public static IEnumerable<IReadOnlyTypeBase> PartsOf(IReadOnlyTypeBase root) => root.GetDerivedTypesInclusive()
@@ -90,7 +87,7 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, ILogger log)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
@@ -103,11 +100,6 @@ internal static class AggregateModel
         if (mistakes.Count > 0)
         {
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
-        }
-
-        foreach (var risk in entities.SelectMany(RisksOf))
-        {
-            log.LogWarning("{Warning}", risk);
         }
 
         return entities.ConvertAll(entity =>
@@ -139,23 +131,6 @@ internal static class AggregateModel
     private static IEnumerable<string> PassedOverBy<T>()
         where T : class => AggregateType<T>.Instance.DescribePassedOver();
 
-    private static void AddMembers(EntityTypeBuilder entity, AggregateMapping mapping)
-    {
-        if (mapping == AggregateMapping.Compatible)
-        {
-            MemberColumns.AddTo(entity);
-            return;
-        }
-
-        TableConventions.Require(entity.Metadata);
-        entity.HasAnnotation(ComplexTypesAnnotation, true);
-        ComplexMembers.Prepare(entity.Metadata);
-    }
-
-    /// <summary>Release 0.8 allowed these, and a program that has them can be right. So the compatible mapping only warns.</summary>
-    private static IEnumerable<string> RisksOf(IEntityType entity) =>
-        RowDeletion.MistakeOf(entity) is { } mistake ? CascadesOf(entity).Append(mistake) : CascadesOf(entity);
-
     private static IEnumerable<string> CascadesOf(IEntityType entity) =>
         from key in entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredForeignKeys())
         where key.DeleteBehavior is DeleteBehavior.Cascade or DeleteBehavior.SetNull && !key.IsBaseLinking()
@@ -179,9 +154,14 @@ internal static class AggregateModel
             yield return $"the table of {name} is PerSpace: name the spaces in AddAggregateTables";
         }
 
-        foreach (var risk in HasComplexTypes(entity) ? RisksOf(entity) : [])
+        if (RowDeletion.MistakeOf(entity) is { } mistake)
         {
-            yield return risk;
+            yield return mistake;
+        }
+
+        foreach (var cascade in CascadesOf(entity))
+        {
+            yield return cascade;
         }
 
         foreach (var reference in entity.GetReferencingForeignKeys().Where(key => !key.IsOwnership))

@@ -3,6 +3,7 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
+using ActorCluster.EntityFrameworkCore.Legacy.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
@@ -112,6 +113,12 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
     {
         Calls.State.Get<AggregateWarnings>().Announce<T>();
+        if (!build.HasOwnColumns && await FindEarlierColumnsAsync(cancellation) is { } refusal)
+        {
+            throw new InvalidOperationException(refusal);
+        }
+
+        build.HasOwnColumns = true;
         var end = await Source.ReadEndAsync(cancellation);
         await Markers.AddMissingAsync(Database, end.Tenant, cancellation);
         var before = await ReadProgressAsync(cancellation);
@@ -153,6 +160,10 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     public Task<bool> IsAtAsync(DbContext db, ProjectionProgress progress, CancellationToken cancellation) =>
         Own(db.Rows<ProjectionRow>()).AnyAsync(row => row.Owner == progress.Owner && row.Position == progress.Position, cancellation);
+
+    /// <inheritdoc cref="EarlierColumns.FindAsync"/>
+    public Task<string?> FindEarlierColumnsAsync(CancellationToken cancellation) =>
+        Database.UseAsync(db => EarlierColumns.FindAsync(db, db.TypeOf<T>(), cancellation));
 
     public Task<TResult> UseRowsAsync<TResult>(Func<AggregateRows<T>, Task<TResult>> use) => Database.UseAsync(db => use(new(db)));
 

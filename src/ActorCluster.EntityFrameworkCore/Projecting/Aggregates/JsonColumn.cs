@@ -13,7 +13,7 @@ public static class JsonColumn
 {
     private const string ValueName = "value";
 
-    /// <summary>Marks a text that follows the application's options. Release 0.8 wrote every text with the default ones.</summary>
+    /// <summary>Marks a text that follows the application's options.</summary>
     private const string MarkName = "custom";
 
     /// <summary>EF Core shares a model among the hosts of a process, and a compiled model is static, so no model can hold these.</summary>
@@ -31,20 +31,6 @@ public static class JsonColumn
         {
             // Compiling a model converts each struct's default, without the client's options. An ImmutableArray's has no JSON at all.
             return "";
-        }
-    }
-
-    /// <summary>Returns the text that release 0.8 wrote. Only a value that it could not store needs the client's JSON options.</summary>
-    /// <exception cref="JsonException">The value would not come back equal.</exception>
-    public static string WriteCompatible<TAggregate, TMember>(TMember value)
-    {
-        try
-        {
-            return TextOf(value, ValueSerializer.Default);
-        }
-        catch (Exception cause) when (cause is JsonException or NotSupportedException)
-        {
-            return Write<TAggregate, TMember>(value);
         }
     }
 

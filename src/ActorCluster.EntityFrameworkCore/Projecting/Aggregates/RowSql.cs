@@ -74,7 +74,7 @@ internal sealed class RowSql
         }
     }
 
-    /// <summary>The application's own code in a save may change or audit the rows, as it could in release 0.8.</summary>
+    /// <summary>The application's own code in a save may change or audit the rows.</summary>
     private static bool HasSaveHooks(DbContext db)
     {
         var interceptors = db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];

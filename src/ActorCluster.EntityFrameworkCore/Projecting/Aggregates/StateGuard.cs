@@ -10,9 +10,8 @@ internal sealed class StateGuard(IEntityType root)
 {
     private readonly Dictionary<Type, Shape> _shapes = root.GetDerivedTypesInclusive().ToDictionary(type => type.ClrType, ShapeOf);
 
-    private readonly Dictionary<IReadOnlyTypeBase, MemberGuard> _members = AggregateModel.HasComplexTypes(root)
-        ? AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type))
-        : [];
+    private readonly Dictionary<IReadOnlyTypeBase, MemberGuard> _members =
+        AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type));
 
     /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
     public void Require(object state)

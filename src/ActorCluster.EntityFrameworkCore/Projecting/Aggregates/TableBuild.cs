@@ -14,6 +14,9 @@ internal sealed class TableBuild(IEntityType entity, string topic)
     /// <summary>Null without <c>HasCodeVersion</c>.</summary>
     public int? Version => entity[AggregateModel.CodeVersionAnnotation] as int?;
 
+    /// <summary>Whether a takeover has found no columns of another mapping. All spaces share them.</summary>
+    public bool HasOwnColumns { get; set; }
+
     public long TagOf<T>(ValueSerializer values)
         where T : class => _tag ??= Hash(
         Version is { } version

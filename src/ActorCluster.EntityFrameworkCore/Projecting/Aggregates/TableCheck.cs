@@ -31,6 +31,12 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
             return;
         }
 
+        if (await table.FindEarlierColumnsAsync(run.Cancellation) is { } refusal)
+        {
+            run.Add(subject, CheckOutcome.Break, refusal);
+            return;
+        }
+
         _position = progress.Position;
         if (_position > ((await run.Cluster.Topics.GetAsync(table.Topic, run.Cancellation))?.LastOffset ?? 0))
         {

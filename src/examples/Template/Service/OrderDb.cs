@@ -9,7 +9,7 @@ public class OrderDb(DbContextOptions<OrderDb> options) : DbContext(options)
     protected override void OnModelCreating(ModelBuilder model)
     {
         model.AddActorClusterTables();
-        model.AggregateTable<Order>(AggregateMapping.ComplexTypes);   // after a deployment or a restore, the table checks its rows itself
+        model.AggregateTable<Order>();   // after a deployment or a restore, the table checks its rows itself
     }
 }
 

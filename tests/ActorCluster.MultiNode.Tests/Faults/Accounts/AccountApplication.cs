@@ -37,7 +37,7 @@ internal static class AccountApplication
     public static string CreateDatabase(string file)
     {
         var connection = ConnectionTo(file);
-        using var db = new AccountDb(new DbContextOptionsBuilder<AccountDb>().UseSqlite(connection).Options);
+        using var db = new AccountDb(new DbContextOptionsBuilder<AccountDb>().UseSqlite(connection).UseAggregateTables().Options);
         db.Database.EnsureCreated();
         return connection;
     }

@@ -23,7 +23,8 @@ public abstract class VisitService : IAsyncLifetime
     {
         Node = await ServedNode.AloneAsync();
         Cluster = new(Node.Client);
-        await using var db = new VisitDb(new DbContextOptionsBuilder<VisitDb>().UseSqlite(ConnectionTo("visits.db")).Options);
+        var options = new DbContextOptionsBuilder<VisitDb>().UseSqlite(ConnectionTo("visits.db")).UseAggregateTables();
+        await using var db = new VisitDb(options.Options);
         await db.Database.EnsureCreatedAsync();
     }
 

@@ -10,7 +10,7 @@ internal sealed class BackingLists(List<(PropertyInfo Shown, FieldInfo List)> li
     public static Expression Reveal(IModel model, Expression query)
     {
         var lists =
-            from type in model.GetEntityTypes().Where(AggregateModel.HasComplexTypes).SelectMany(AggregateModel.PartsOf)
+            from type in model.GetEntityTypes().Where(AggregateModel.IsAggregate).SelectMany(AggregateModel.PartsOf)
             from member in type.GetDeclaredMembers()
             let shown = PropertyOf(member)
             where shown is not null

@@ -50,8 +50,8 @@ internal static class ColumnConverters
     public static void StoreAsJsonText(IMutableProperty column)
     {
         var table = AggregateModel.TableOf(column.DeclaringType)!;
-        var converter = AggregateModel.HasComplexTypes(table) ? typeof(JsonText<,>) : typeof(CompatibleJsonText<,>);
-        column.SetValueConverter((ValueConverter?)Activator.CreateInstance(converter.MakeGenericType(table.ClrType, column.ClrType)));
+        var converter = typeof(JsonText<,>).MakeGenericType(table.ClrType, column.ClrType);
+        column.SetValueConverter((ValueConverter?)Activator.CreateInstance(converter));
         column.SetValueComparer(ValueComparer.CreateDefault(column.ClrType, favorStructuralComparisons: false));
     }
 
@@ -62,7 +62,4 @@ internal static class ColumnConverters
 
     private sealed class JsonText<TAggregate, TMember>() : ValueConverter<TMember, string>(
         value => JsonColumn.Write<TAggregate, TMember>(value), json => JsonColumn.Read<TAggregate, TMember>(json));
-
-    private sealed class CompatibleJsonText<TAggregate, TMember>() : ValueConverter<TMember, string>(
-        value => JsonColumn.WriteCompatible<TAggregate, TMember>(value), json => JsonColumn.Read<TAggregate, TMember>(json));
 }

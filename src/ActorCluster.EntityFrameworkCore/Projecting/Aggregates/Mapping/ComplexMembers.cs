@@ -8,7 +8,7 @@ using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping.Stor
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
-/// <summary>Maps the fields that the application has left, at any depth, for <see cref="AggregateMapping.ComplexTypes"/>.</summary>
+/// <summary>Maps the fields that the application has left, at any depth.</summary>
 internal static class ComplexMembers
 {
     /// <summary>The part that cannot wait for the end of <c>OnModelCreating</c>: the table has an index on its ID.</summary>

@@ -15,7 +15,7 @@ internal sealed class MemberGuard
     private readonly List<(PropertyInfo Shown, FieldInfo Field)> _getters = [];
     private readonly List<(IReadOnlyProperty Column, WrappedId Id, bool HasOwnGetter)> _ids = [];
 
-    /// <param name="type">An entity or a complex type of a table with <see cref="AggregateMapping.ComplexTypes"/>.</param>
+    /// <param name="type">An entity or a complex type of an aggregate's table.</param>
     public MemberGuard(IReadOnlyTypeBase type)
     {
         foreach (var member in type.GetMembers().Where(each => each.FieldInfo is not null))

@@ -44,7 +44,7 @@ internal sealed class RowConstruction(IConstructorBindingFactory inner) : IConst
     private static void Bind<T>(T type, Binder<T> byConstructor, out InstantiationBinding binding, out InstantiationBinding? serviceOnly)
         where T : IReadOnlyTypeBase
     {
-        if (type.IsPropertyBag || AggregateModel.TableOf(type) is not { } table)
+        if (type.IsPropertyBag || AggregateModel.TableOf(type) is null)
         {
             byConstructor(type, out binding, out serviceOnly);
             return;
@@ -52,29 +52,24 @@ internal sealed class RowConstruction(IConstructorBindingFactory inner) : IConst
 
         var mapped = type.GetMembers().Select(member => member.FieldInfo).OfType<FieldInfo>().ToList();
         var unmapped = TypeFields.All(type.ClrType).FirstOrDefault(field => !mapped.Exists(field.HasSameMetadataDefinitionAs));
-        var hasComplexTypes = AggregateModel.HasComplexTypes(table);
-        binding = new BlankObject(type.ClrType);
-        serviceOnly = binding;
-        if (hasComplexTypes && unmapped is null)
+        if (unmapped is null)
         {
+            binding = new BlankObject(type.ClrType);
+            serviceOnly = binding;
             return;
         }
 
         try
         {
             byConstructor(type, out binding, out serviceOnly);
-            binding = hasComplexTypes ? ConstructedObject.Around(binding, type) : binding;
+            binding = ConstructedObject.Around(binding, type);
         }
-        catch (InvalidOperationException cause) when (unmapped is not null)
+        catch (InvalidOperationException cause)
         {
             throw new InvalidOperationException(
                 $"{type.ClrType.Name}.{TypeFields.NameOf(unmapped)} has no column, so a constructor must initialize it: "
                 + "add a private constructor without parameters",
                 cause);
-        }
-        catch (InvalidOperationException)
-        {
-            binding = new BlankObject(type.ClrType);
         }
     }
 }

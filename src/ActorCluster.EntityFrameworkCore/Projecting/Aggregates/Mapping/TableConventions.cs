@@ -19,7 +19,7 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
         if (!s_models.TryGetValue(table.Model, out _))
         {
             throw new InvalidOperationException(
-                $"the table of {table.ClrType.Name} has AggregateMapping.ComplexTypes, which this context is not prepared for: "
+                $"this context is not prepared for the table of {table.ClrType.Name}: "
                 + "call services.AddAggregateTables, or UseAggregateTables() on the context's options");
         }
     }
@@ -37,7 +37,7 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
 
     private static void AddMembers(IConventionEntityType table)
     {
-        foreach (var type in AggregateModel.HasComplexTypes(table) ? table.GetDerivedTypesInclusive().ToList() : [])
+        foreach (var type in table.GetDerivedTypesInclusive().ToList())
         {
             ComplexMembers.AddTo((IMutableTypeBase)type);
         }
@@ -45,19 +45,17 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
 
     private void Complete(IConventionEntityType table)
     {
-        var hasComplexTypes = AggregateModel.HasComplexTypes(table);
         var columns = AggregateModel.PartsOf(table).SelectMany(type => type.GetDeclaredProperties()).Cast<IConventionProperty>();
         foreach (var column in columns.Where(each => !each.IsShadowProperty()).ToList())
         {
             // SaveChanges would store the column's default for a member that is 0 or false.
-            if (column.FindAnnotation(RelationalAnnotationNames.DefaultValue) is not null
-                || (hasComplexTypes && column.GetDefaultValueSql() is not null))
+            if (column.FindAnnotation(RelationalAnnotationNames.DefaultValue) is not null || column.GetDefaultValueSql() is not null)
             {
                 column.Builder.ValueGenerated(ValueGenerated.Never, fromDataAnnotation: true);
             }
         }
 
-        foreach (var type in hasComplexTypes ? table.GetDerivedTypesInclusive().ToList() : [])
+        foreach (var type in table.GetDerivedTypesInclusive().ToList())
         {
             new ColumnTypes(provider.Name).Complete(type, allowsNull: true);
             foreach (var key in type.GetDeclaredForeignKeys().Where(each => !each.IsBaseLinking()).ToList())

@@ -19,8 +19,6 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
     private enum Use
     {
         Select,
-        Match,
-        Sort,
         Compute,
     }
 
@@ -58,12 +56,7 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
 
     protected override Expression VisitBinary(BinaryExpression node)
     {
-        var use = node.NodeType switch
-        {
-            ExpressionType.Coalesce => Use.Select,
-            ExpressionType.Equal or ExpressionType.NotEqual => Use.Match,
-            _ => Use.Compute,
-        };
+        var use = node.NodeType == ExpressionType.Coalesce ? Use.Select : Use.Compute;
         Check(node.Left, use);
         Check(node.Right, use);
         return base.VisitBinary(node);
@@ -84,14 +77,13 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
             return node;
         }
 
-        var (operands, use) = node.Method.Name switch
+        IEnumerable<Expression?> operands = node.Method.Name switch
         {
-            "Equals" => (node.Arguments.Append(node.Object), Use.Match),
-            "Compare" or "CompareTo" => (node.Arguments.Append(node.Object), Use.Compute),
-            "Contains" => (node.Arguments.TakeLast(1), Use.Match),
-            _ => (Enumerable.Empty<Expression?>(), Use.Select),
+            "Equals" or "Compare" or "CompareTo" => node.Arguments.Append(node.Object),
+            "Contains" => node.Arguments.TakeLast(1),
+            _ => [],
         };
-        operands.OfType<Expression>().ToList().ForEach(operand => Check(operand, use));
+        operands.OfType<Expression>().ToList().ForEach(operand => Check(operand, Use.Compute));
         return base.VisitMethodCall(node);
     }
 
@@ -104,15 +96,13 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
 
     private static void Check(IReadOnlyProperty? column, Use use)
     {
-        if (column is null || use == Use.Select || (use == Use.Match && TypedIds.Include(column.ClrType))
-            || (use == Use.Sort && TypedIds.CanOrder(column.ClrType)))
+        if (column is null || use == Use.Select)
         {
             return;
         }
 
-        var fix = !AggregateModel.HasComplexTypes(AggregateModel.TableOf(column.DeclaringType)!)
-            ? "give the table AggregateMapping.ComplexTypes"
-            : StoredFields.IsScalar(column.ClrType) ? "make it a member of the aggregate itself"
+        var fix = StoredFields.IsScalar(column.ClrType)
+            ? "make it a member of the aggregate itself"
             : "make it a class, a struct, or a List of classes";
         fix = ConversionOf(column) is { } line ? $"add {line} to OnModelCreating" : fix;
         throw new InvalidOperationException(
@@ -144,19 +134,18 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
         var name = call.Method.Name;
         var isOrdering = name is "Min" or "Max" or "MinBy" or "MaxBy" or "Sum" or "Average"
             || name.StartsWith("Order", StringComparison.Ordinal) || name.StartsWith("ThenBy", StringComparison.Ordinal);
-        var comparison = isOrdering ? Use.Sort : Use.Match;
         var takesWholeItems = (isOrdering && call.Arguments.Count == 1)
             || name is "Distinct" or "Union" or "Intersect" or "Except" or "Contains";
         if (takesWholeItems && call.Method.IsGenericMethod)
         {
-            CheckItems(call.Method.GetGenericArguments()[0], comparison);
+            CheckItems(call.Method.GetGenericArguments()[0]);
         }
 
         var outer = _use;
         foreach (var (parameter, argument) in call.Method.GetParameters().Zip(call.Arguments))
         {
             var selects = name is "Select" or "SelectMany" || parameter.Name is "resultSelector" or "elementSelector";
-            _use = WithoutCasts(argument) is LambdaExpression && !selects ? comparison : outer;
+            _use = WithoutCasts(argument) is LambdaExpression && !selects ? Use.Compute : outer;
             Visit(argument);
         }
 
@@ -164,12 +153,12 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
     }
 
     /// <summary>The items may be the values themselves, or objects that a <c>Select</c> has made of them.</summary>
-    private void CheckItems(Type item, Use use)
+    private void CheckItems(Type item)
     {
         var parts = types.Contains(item) ? [] : item.GetProperties().Select(property => property.PropertyType);
         foreach (var type in parts.Prepend(item))
         {
-            Check(columns.GetValueOrDefault(Plain(type)), use);
+            Check(columns.GetValueOrDefault(Plain(type)), Use.Compute);
         }
     }
 

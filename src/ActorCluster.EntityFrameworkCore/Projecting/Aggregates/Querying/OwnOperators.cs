@@ -19,7 +19,7 @@ internal sealed class OwnOperators(Dictionary<Type, WrappedId> ids)
     private static readonly string[] s_equality = ["Equals", "op_Equality", "op_Inequality"];
     private static readonly string[] s_order = ["CompareTo"];
 
-    /// <param name="types">The entities and complex types of the tables with <see cref="AggregateMapping.ComplexTypes"/>.</param>
+    /// <param name="types">The entities and complex types of aggregates' tables.</param>
     /// <param name="nodes">All nodes of the query.</param>
     /// <exception cref="InvalidOperationException">The database would not run the type's code.</exception>
     public static void Refuse(ILookup<Type, IReadOnlyTypeBase> types, List<Expression> nodes)

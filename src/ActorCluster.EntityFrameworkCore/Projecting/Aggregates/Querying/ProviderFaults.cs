@@ -8,7 +8,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 /// <summary>Refuses the calls that a provider of EF Core 10 is known to translate wrongly.</summary>
 internal static class ProviderFaults
 {
-    /// <param name="types">The entities and complex types of the tables with <see cref="AggregateMapping.ComplexTypes"/>.</param>
+    /// <param name="types">The entities and complex types of aggregates' tables.</param>
     /// <param name="nodes">All nodes of the query.</param>
     /// <param name="isPostgres">Other databases write a <c>Guid</c> in upper case.</param>
     /// <exception cref="InvalidOperationException">The query has such a call.</exception>

@@ -34,7 +34,7 @@ internal sealed class QueryGuard : IQueryExpressionInterceptor
         JsonTextUses.Refuse(db.Model, queryExpression);
         var query = BackingLists.Reveal(db.Model, queryExpression);
         var nodes = ExpressionNodes.Of(query);
-        var types = db.Model.GetEntityTypes().Where(AggregateModel.HasComplexTypes).SelectMany(AggregateModel.PartsOf)
+        var types = db.Model.GetEntityTypes().Where(AggregateModel.IsAggregate).SelectMany(AggregateModel.PartsOf)
             .ToLookup(type => type.ClrType);
         OwnOperators.Refuse(types, nodes);
         ProviderFaults.Refuse(types, nodes, db.Database.ProviderName == Providers.Postgres);
