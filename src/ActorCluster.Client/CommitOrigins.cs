@@ -14,8 +14,6 @@ internal sealed class CommitOrigins
     private Dictionary<(string? Space, Incarnation? Incarnation), (string Kind, Bytes Name)>? _firstBySpace;
     private Dictionary<ulong, string>? _firstStreamByLog;
 
-    public bool IsEmpty => _firstBySpace is null;
-
     /// <summary>A restored cluster has the default space too, but not the same log.</summary>
     public void AddLog(ulong logId, string key)
     {

@@ -19,8 +19,8 @@ public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Even
     public TimeSpan? Delay { get; init; }
 
     /// <summary>
-    /// Lets the batch into an aggregate's topic without a decision or an <c>Apply</c>, and its declared events into another topic. A
-    /// service with the defaults of release 0.10 refuses both otherwise. An event that <c>Apply</c> rejects makes its stream unloadable.
+    /// Lets the batch into an aggregate's topic without a decision or an <c>Apply</c>, and its declared events into another topic. A client
+    /// refuses both otherwise. An event that <c>Apply</c> rejects makes its stream unloadable.
     /// </summary>
     public bool IsUnchecked { get; init; }
 

@@ -68,9 +68,5 @@ internal sealed partial class ReplicatedState
         }
     }
 
-    /// <summary>The changes to notify readers of, relative to an earlier or empty state.</summary>
-    public Changes ChangesSince(ReplicatedState earlier) =>
-        new([.. _events.AdvancedSince(earlier._events)], [.. _sagas.ChangedSince(earlier._sagas)]);
-
     internal Changes TopicChangesSince(ReplicatedState earlier) => new([.. _events.AdvancedSince(earlier._events)], []);
 }

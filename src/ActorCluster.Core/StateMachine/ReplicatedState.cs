@@ -101,17 +101,11 @@ internal sealed partial class ReplicatedState
     /// <summary>Counts that other threads may read.</summary>
     public StateCounts Counts { get; }
 
-    /// <summary>How many sagas are stuck.</summary>
-    public int StuckSagas => _sagas.Stuck;
-
     /// <summary>The clock: the latest time stamped on any command applied, in milliseconds since 1970 (UTC).</summary>
     public long NowUnixMs { get => Context.NowUnixMs; private set => Context.NowUnixMs = value; }
 
     /// <summary>Whether a saga exists, and is running or compensating.</summary>
     public bool IsSagaUnderWay(string id) => _sagas.IsUnderWay(id);
-
-    /// <summary>Has no effect, because the store holds all sagas.</summary>
-    public void Use(ISagaArchive archive) => ArgumentNullException.ThrowIfNull(archive);
 
     /// <summary>Applies a no-op entry, which a leader appends at the start of its term.</summary>
     /// <exception cref="InvalidOperationException">The entry does not follow the last one applied (invariant 1).</exception>

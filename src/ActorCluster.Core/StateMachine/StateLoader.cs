@@ -87,9 +87,6 @@ internal sealed class StateLoader
 
     private ChunkSource Chunks => field ??= new(EventFiles, Unpack, ReadBatch);
 
-    /// <summary>Has no effect, because the store holds all sagas.</summary>
-    public void Use(ISagaArchive archive) => ArgumentNullException.ThrowIfNull(archive);
-
     /// <summary>Takes the next <see cref="Needed"/> bytes; they must not change afterwards.</summary>
     /// <exception cref="FormatException">The bytes are not a state in a known format version.</exception>
     public void Take(ReadOnlyMemory<byte> bytes)

@@ -59,7 +59,7 @@ public class ReplicatedStateTests
         Apply(1001, new FetchGroup("orders", "billing", "m", 2, 1000));
         var earlier = SnapshotProperties.Load(SnapshotProperties.Blocks(state.BeginSnapshot()));
         Apply(1002, new DeleteGroup("orders", "billing"));
-        Assert.Equal([new TopicInfo("orders", new(1))], state.ChangesSince(earlier).Topics);
+        Assert.Equal([new TopicInfo("orders", new(1))], state.TopicChangesSince(earlier).Topics);
     }
 
     [Fact]

@@ -15,8 +15,6 @@ internal sealed class ApplicationCode
     private readonly HashSet<Assembly> _assemblies = [];
     private readonly HashSet<string> _otherReferences = [];
 
-    public IReadOnlyCollection<Assembly> Assemblies => _assemblies;
-
     /// <summary>Changes with the code of any of the assemblies, and with the version of anything else that they reference.</summary>
     public string Fingerprint => HashOf(_assemblies.Append(typeof(ApplicationCode).Assembly)
         .Select(assembly => $"{assembly.ManifestModule.ModuleVersionId}")

@@ -16,11 +16,6 @@ public sealed class StreamEvent : Event
     internal StreamEvent(Wire.Topics.Event wire, long version)
         : base(wire) => Version = version;
 
-    private StreamEvent(Event stored, long version)
-        : base(stored) => Version = version;
-
     /// <summary>Its place in its key's stream: 1, 2, 3, …</summary>
     public long Version { get; }
-
-    internal static StreamEvent Of(Event stored, long version) => new(stored, version);
 }

@@ -23,20 +23,6 @@ internal static class SagaRules
     public static string IdempotencyKey(string id, int step, bool compensating) =>
         $"{id}/{step}/{(compensating ? "compensation" : "action")}";
 
-    /// <summary>What a saga without a plan does next; <see cref="FlowRules.OpenSteps"/> answers for any saga.</summary>
-    /// <param name="saga">The saga.</param>
-    /// <param name="nowUnixMs">The clock of whoever runs it, in milliseconds since 1970 (UTC).</param>
-    public static NextMove Next(SagaState saga, long nowUnixMs)
-    {
-        if (saga.IsEnded)
-            return NextMove.Ended.Instance;
-        if (saga.DueUnixMs > nowUnixMs)
-            return new NextMove.Wait(saga.DueUnixMs);
-        return saga.Status == SagaStatus.Running
-            ? new NextMove.RunAction(saga.Step, saga.Attempt)
-            : new NextMove.RunCompensation(saga.Step, saga.Attempt);
-    }
-
     internal static Rejection? Check(StartSaga start, SagaState? existing)
     {
         if (Names.Check("saga", start.Id) is { } rejection)
@@ -177,27 +163,4 @@ internal static class SagaRules
         && start.DefinitionJson.Span.SequenceEqual(saga.DefinitionJson.Span)
         && start.Input.Span.SequenceEqual(saga.Input.Span)
         && start.Steps.SequenceEqual(saga.Steps);
-}
-
-/// <summary>What a saga needs next.</summary>
-internal abstract record NextMove
-{
-    private NextMove()
-    {
-    }
-
-    /// <summary>A step's action.</summary>
-    public sealed record RunAction(int Step, int Attempt) : NextMove;
-
-    /// <summary>A step's compensation.</summary>
-    public sealed record RunCompensation(int Step, int Attempt) : NextMove;
-
-    /// <summary>Nothing before then, in milliseconds since 1970 (UTC).</summary>
-    public sealed record Wait(long DueUnixMs) : NextMove;
-
-    /// <summary>Nothing any more.</summary>
-    public sealed record Ended : NextMove
-    {
-        public static readonly Ended Instance = new();
-    }
 }

@@ -168,13 +168,6 @@ internal sealed class SagaStore
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about sagas"),
     };
 
-    /// <summary>The IDs of sagas that are new, changed or gone. This reads all sagas of both stores.</summary>
-    internal IEnumerable<string> ChangedSince(SagaStore earlier)
-    {
-        var (before, after) = (earlier._table.Flush().Summaries(SagaTables.ByAge), _table.Flush().Summaries(SagaTables.ByAge));
-        return after.Except(before).Concat(before.Except(after).Reverse()).Select(saga => saga.Outline.Id).Distinct();
-    }
-
     /// <summary>Begins to write the sagas out as they are now; null for a checkpoint, whose store has them.</summary>
     internal SagaCursor? BeginSnapshot(TraceRecords traces, bool isCheckpoint)
     {

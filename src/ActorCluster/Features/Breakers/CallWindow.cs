@@ -39,8 +39,6 @@ internal sealed class CallWindow(TimeSpan length)
         return (calls, failures, slow);
     }
 
-    public void Clear() => Array.Clear(_parts);
-
     private struct Part
     {
         public long Number;

@@ -26,13 +26,7 @@ internal static class KvRequests
         }
     }
 
-    public static Failure? Validate(PutRequest request) => Check(KvTranslation.ToCore(request));
-
     public static Failure? Validate(DeleteRangeRequest request) => Check(KvTranslation.ToCore(request));
-
-    public static Failure? Validate(RangeRequest request) => Check(KvTranslation.ToCore(request));
-
-    public static Failure? Validate(TxnRequest request) => Validate(request, KvRules.MaxTxnOperations);
 
     internal static Failure? Validate(TxnRequest request, int maxOperations)
     {

@@ -19,9 +19,9 @@ public class SagaProperties
             foreach (var die in dice)
             {
                 var saga = store.Ask(new SagaQuery("s")).Result!.Saga;
-                if (SagaRules.Next(saga, nowUnixMs: 0) is NextMove.Ended)
+                if (saga.IsEnded)
                     break;
-                var undo = SagaRules.Next(saga, nowUnixMs: 0) is NextMove.RunCompensation;
+                var undo = saga.Status != SagaStatus.Running;
                 StepOutcome outcome = die switch
                 {
                     0 => new StepOutcome.Failed("no"),

@@ -207,12 +207,11 @@ public class SagaTests
 
     private SagaState Saga() => store.Ask(new SagaQuery("o-1")).Result!.Saga;
 
-    private string Next() => $"{Saga().Status}: " + SagaRules.Next(Saga(), now) switch
+    private string Next() => $"{Saga().Status}: " + Saga() switch
     {
-        NextMove.RunAction run => $"action {run.Step}, attempt {run.Attempt}",
-        NextMove.RunCompensation run => $"compensation {run.Step}, attempt {run.Attempt}",
-        NextMove.Wait wait => $"wait until {wait.DueUnixMs}",
-        NextMove.Ended => "ended",
-        var other => throw new InvalidOperationException($"{other}"),
+        { IsEnded: true } => "ended",
+        var saga when saga.DueUnixMs > now => $"wait until {saga.DueUnixMs}",
+        { Status: SagaStatus.Running } saga => $"action {saga.Step}, attempt {saga.Attempt}",
+        var saga => $"compensation {saga.Step}, attempt {saga.Attempt}",
     };
 }

@@ -20,7 +20,8 @@ public sealed class LateFailureTests
         await peer.SettleAsync();
         ModelQuestion? question = null;
 
-        var skip = new ReadModelControls(asker.Parts with { Peers = new FakePeers(AnswerAsync, "n2") }).SkipAsync("m");
+        var skip = new ReadModelControls(asker.Parts with { Peers = new FakePeers(AnswerAsync, "n2") })
+            .AskAsync(ModelMove.Skip, "m", default);
 
         Assert.Equal(ErrorCodes.Conflict, (await Assert.ThrowsAsync<ActorClusterException>(() => skip)).Code);
         await AssertNothingSkippedAsync(peer);

@@ -74,7 +74,7 @@ public sealed class OperatorMistakesTests
         await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => AskAsync(reached.Replica, skip)));
         await AllFailAfterSkippingAsync(1, 1, 0);
 
-        await node.Queries.Controls.SkipAsync("m");
+        await node.Queries.Controls.AskAsync(ModelMove.Skip, "m", default);
 
         await AllFailAfterSkippingAsync(1, 1, 1);
 

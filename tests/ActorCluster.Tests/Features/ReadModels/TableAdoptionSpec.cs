@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
 using ActorCluster.Settings;
 using Xunit;
 
@@ -73,7 +74,7 @@ public sealed class TableAdoptionSpec
         await PublishAsync(cluster, 0, 1);
         await Task.WhenAll(cluster.Nodes.Select(QueryAsync));
         await cluster.KillAsync(current);
-        await paused.Queries.Controls.PauseAsync("m");
+        await paused.Queries.Controls.AskAsync(ModelMove.Pause, "m", default);
         await cluster.StartNodesAsync([current.Name]);
         await PublishAsync(cluster, 1, Events - 1);
         (await paused.Topics.PublishAsync("t", [new NewEvent("", "", "no JSON"u8.ToArray())])).EnsureSuccess();

@@ -29,22 +29,6 @@ internal sealed class ReadModelControls
     public Task<ReadModelReports> GetAsync(string name, CancellationToken cancellationToken = default) =>
         AskAsync(ModelMove.None, name, cancellationToken);
 
-    /// <inheritdoc cref="ReadModelsClient.RebuildAsync"/>
-    public Task<ReadModelReports> RebuildAsync(string name, bool force = false, CancellationToken cancellationToken = default) =>
-        AskAsync(force ? ModelMove.RebuildFromRest : ModelMove.Rebuild, name, cancellationToken);
-
-    /// <inheritdoc cref="ReadModelsClient.PauseAsync"/>
-    public Task<ReadModelReports> PauseAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(ModelMove.Pause, name, cancellationToken);
-
-    /// <inheritdoc cref="ReadModelsClient.ResumeAsync"/>
-    public Task<ReadModelReports> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(ModelMove.Resume, name, cancellationToken);
-
-    /// <inheritdoc cref="ReadModelsClient.SkipAsync"/>
-    public Task<ReadModelReports> SkipAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(ModelMove.Skip, name, cancellationToken);
-
     /// <summary>A change was rolled back if no member has the wanted declaration any more: this node's is then wanted again.</summary>
     internal async Task TakeBackAsync()
     {
