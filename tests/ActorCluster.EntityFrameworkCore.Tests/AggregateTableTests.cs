@@ -70,7 +70,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     {
         var app = await StartTripsAsync();
         using var scope = SpaceScope.Enter(Space);
-        await Cluster.Topics.PublishAsync("a", new Planned("ann", Noon));
+        await Cluster.Topics.PublishAllAsync([new("trips", [NewEvent.For("a", new Planned("ann", Noon))]) { IsUnchecked = true }]);
         Assert.Equal(["a"], await KeysAsync(app));
     }
 
@@ -349,6 +349,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         }
     }
 
+    [Aggregate(Ignores = [typeof(ITripEvent)])]
     internal sealed class Fare(int price)
     {
         public int Price { get; } = 100 * price;

@@ -15,14 +15,15 @@ using static ActorCluster.Tests.EntityFrameworkCore.Members;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
-/// <summary>Two versions of a service with the new defaults share a table. The higher one counts payments twice.</summary>
+/// <summary>Two versions of a service share a table. The higher one counts payments twice.</summary>
 public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
 {
     [Fact]
     public async Task A_higher_version_takes_the_table_from_a_running_one_and_leaves_it_when_it_goes()
     {
         var lower = await StartAsync<Old>(version: 1);
-        var written = await Cluster.Streams.Of<New>(Topic).UpdateAsync("a", _ => [new Joined("ann"), new Paid(5)]);
+        await Cluster.AppendUncheckedAsync(Topic, "a", null, [new Joined("ann"), new Paid(5)]);
+        var written = await Cluster.Streams.Of<New>(Topic).LoadAsync("a");
         Assert.Equal(5, await BalanceAsync<Old>(lower));
 
         var higher = await StartAsync<New>(version: 2);

@@ -100,7 +100,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
 
                 // A signal that has arrived before its wait is listed.
                 string[] results = [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[..^1].Where(IsNoEarlySignal)];
-                Assert.True(exitCode == 0 && results.Length == 6 && results.All(line => line.Contains("  ok  ")), output);
+                Assert.True(exitCode == 0 && results.Length == 7 && results.All(line => line.Contains("  ok  ")), output);
             }
         }
         finally
@@ -122,7 +122,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
 
         var json = JsonElement.Parse(await File.ReadAllTextAsync(path));
         Assert.Equal((1, 1), (json.GetProperty("exitCode").GetInt32(), json.GetProperty("sample").GetInt32()));
-        var streams = json.GetProperty("results")[0];
+        var streams = json.GetProperty("results")[1];
         Assert.Equal("shop-orders break", $"{streams.GetProperty("subject")} {streams.GetProperty("outcome")}");
     }
 

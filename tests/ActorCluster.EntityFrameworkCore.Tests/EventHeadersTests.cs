@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
@@ -28,8 +29,8 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
         s_user.Value = "ann";
         s_page.Value = "cart";
         var notes = Cluster.Streams.Of<Notes>();
-        await notes.UpdateAsync(_key, "request", _ => [new Noted("command")]);
-        await Cluster.CommitAsync(commit => commit.UpdateAsync<Notes>(_key, _ => [new Noted("loaded")]));
+        await notes.UpdateAsync(_key, "request", _ => [new Logged("command")]);
+        await Cluster.CommitAsync(commit => commit.UpdateAsync<Notes>(_key, _ => [new Logged("loaded")]));
         await Cluster.AppendUncheckedAsync("notes", _key, null, [new Noted("append")]);
         await Cluster.Topics.PublishAsync(_key, new Noted("publish"));
         await Cluster.InSpace("default").Topics.PublishAsync(_key, new Noted("space"));
@@ -63,7 +64,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
         await Task.WhenAll(users.Select(user => Task.Run(() =>
         {
             s_user.Value = user;
-            return Cluster.Streams.Of<Count>().UpdateAsync(_key, _ => [new Noted(user)]);
+            return Cluster.Streams.Of<Count>().UpdateAsync(_key, _ => [new Logged(user)]);
         })));
         await Task.WhenAll(users.Select(user => Task.Run(() =>
         {
@@ -92,7 +93,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
     {
         s_user.Value = "unknown";
         await Assert.ThrowsAsync<KeyNotFoundException>(() => Cluster.Topics.PublishAsync(_key, new Noted("publish")));
-        await Assert.ThrowsAsync<KeyNotFoundException>(() => Cluster.Streams.Of<Count>().UpdateAsync(_key, _ => [new Noted("command")]));
+        await Assert.ThrowsAsync<KeyNotFoundException>(() => Cluster.Streams.Of<Count>().UpdateAsync(_key, _ => [new Logged("command")]));
         await Cluster.CommitAsync(new AtomicCommit().Put(_key, "no event needs a header"));
 
         Assert.Empty(await NotesAsync());
@@ -212,10 +213,10 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
     private async Task<List<string>> NotesAsync()
     {
         await app.Host.Clock.SettleAsync();
-        var stored = await Cluster.Topics.ReadAsync("notes", key: _key).ToListAsync();
+        var stored = await Cluster.Topics.ReadAsync("notes", key: _key).Concat(Cluster.Topics.ReadAsync("logs", key: _key)).ToListAsync();
         var lines = from each in stored
                     let user = each.Headers.GetValueOrDefault("user", "-")
-                    select $"{each.DataAs<Noted>()!.Text} {user} {each.Headers.GetValueOrDefault("page", "-")}";
+                    select $"{each.DataAs<JsonElement>().GetProperty("text")} {user} {each.Headers.GetValueOrDefault("page", "-")}";
         return [.. lines.Order(StringComparer.Ordinal)];
     }
 
@@ -240,6 +241,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
 
             // Otherwise the first test would decide whether the topic has streams.
             await Host.Cluster.Topics.UpdateAsync("notes", new() { IndexByKey = true });
+            await Host.Cluster.Topics.UpdateAsync("logs", new() { IndexByKey = true });
         }
 
         public async Task DisposeAsync()
@@ -275,7 +277,7 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
             if (stage is not null)
             {
                 // The aggregate's trial needs the header too.
-                await context.UpdateAsync<Notes>($"{key}-new", _ => [new Noted("")]);
+                await context.UpdateAsync<Notes>($"{key}-new", _ => [new Logged("")]);
                 await context.CommitAsync("named", Note(key, stage));
                 return;
             }
@@ -293,6 +295,9 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
     [Topic("notes")]
     private sealed record Noted(string Text);
 
+    [Topic("logs")]
+    private sealed record Logged(string Text);
+
     [Topic("requests")]
     private sealed record Asked;
 
@@ -301,14 +306,14 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
     {
         public string Author { get; init; } = "";
 
-        public Notes Apply(Noted noted, StreamEvent stored) => this with { Author = stored.Headers["user"] };
+        public Notes Apply(Logged logged, StreamEvent stored) => this with { Author = stored.Headers["user"] };
     }
 
     private sealed record Count
     {
         public int Events { get; init; }
 
-        public Count Apply(Noted noted) => new() { Events = Events + 1 };
+        public Count Apply(Logged logged) => new() { Events = Events + 1 };
     }
 
     private sealed class Clerk(ITopicsClient topics) : ITopicHandler<Asked>

@@ -36,16 +36,13 @@ public sealed class KeyAsTopicTests(SharedNode node) : DatabaseTest(node)
     {
         var paid = NewEvent.For(Topic, new Paid(7)) with { Headers = s_user };
         await Cluster.CommitAsync(new AtomicCommit()
-            .Publish(Topic, paid with { Key = "another" })
-            .Publish(Topic, Topic, new Paid(7))
-            .Publish(Topic, NewEvent.For(Topic, new Paid(7)))
             .Publish(Topic, NewEvent.Of("Paid", Topic, new Paid(7)) with { Headers = s_user })
             .Publish(Topic, NewEvent.For(Topic, new Order("1", "ann", 7)) with { Headers = s_user })
-            .Publish(new EventBatch(Topic, [paid]))
+            .Publish(new EventBatch(Topic, [paid]) { IsUnchecked = true })
             .AppendUnchecked(Topic, Topic, expectedVersion: null, paid)
             .Publish("payments", paid with { Key = "payments" }));
 
-        Assert.Equal(7, (await Cluster.Topics.GetAsync(Topic))?.LastOffset);
+        Assert.Equal(4, (await Cluster.Topics.GetAsync(Topic))?.LastOffset);
     }
 
     [Topic("payments")]

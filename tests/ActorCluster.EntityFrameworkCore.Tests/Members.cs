@@ -48,7 +48,7 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
             .SelectMany(key => later.Prepend(new Joined($"{key}")).Select(each => NewEvent.For($"{key}", each)));
         foreach (var batch in events.Chunk(500))
         {
-            await cluster.Topics.PublishAsync(Topic, [.. batch]);
+            await cluster.Topics.PublishAllAsync([new(Topic, batch) { IsUnchecked = true }]);
         }
     }
 

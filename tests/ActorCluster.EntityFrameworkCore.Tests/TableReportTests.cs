@@ -83,7 +83,8 @@ public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
             await Cluster.Topics.PublishAsync(Topic, [Placed(5)]);
             await app.Projections.WaitAsync("sales");
         });
-        app = await StartAsync(services => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic).AddHostedService(_ => server));
+        app = await StartAsync(services => services.AddActorClusterService(Topic)
+            .AddDbProjection<ShopDb, SalesProjection>("sales", Topic).AddHostedService(_ => server));
 
         await app.Host.StopAsync();
 

@@ -33,7 +33,7 @@ public sealed class WaitAllTests : IDisposable
         await tables.WaitAllAsync();
         Assert.Equal((1, 1), (await db.Set<Shelf>().CountAsync(), await db.Set<Book>().CountAsync()));
 
-        await host.Cluster.Topics.PublishAsync(brokenTopic, [new NewEvent("FromALaterBuild", "c", "{}")]);
+        await host.Cluster.Topics.PublishAllAsync([new(brokenTopic, [new NewEvent("FromALaterBuild", "c", "{}")]) { IsUnchecked = true }]);
         await Assert.ThrowsAsync<ActorClusterException>(() => tables.WaitAllAsync());
         await Assert.ThrowsAsync<ActorClusterException>(() => tables.WaitAllAsync(AcceptedRows.Outdated));
         await tables.WaitAllAsync(AcceptedRows.Parked);

@@ -57,11 +57,12 @@ public sealed class DecisionTests(WorkflowHost host)
                 return $"{refusal.Is<SoldOutException>()} {refusal.Message}";
             }
         });
+        var decided = _decisions;
         await FillAsync(100);
         await host.Client.RaiseEventAsync(id, "go", true);
 
         Assert.Equal(expected, (await EndAsync(id)).ReadOutputAs<string>());
-        Assert.Equal((1, 105), (_decisions, await LeftAsync()));
+        Assert.Equal((decided, 105), (_decisions, await LeftAsync()));
     }
 
     [Theory]

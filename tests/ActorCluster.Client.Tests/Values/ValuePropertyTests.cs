@@ -124,7 +124,7 @@ public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode
         protected override void Apply(ProjectedEvent<T> next, ProjectionTables tables) => Data = next.Data;
     }
 
-    [Projection("visits", topic: "remote")]
+    [Projection("visits", topic: "remote", EventType = "t")]
     private sealed class Visits : Projection<Held<IPAddress>>
     {
         protected override void Create(ProjectionTables tables) => tables.Execute("create table visits (held_item text)");

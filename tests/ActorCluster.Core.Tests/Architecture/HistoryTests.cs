@@ -24,6 +24,10 @@ public sealed partial class HistoryTests
     }
 
     [Fact]
+    public void No_rule_reads_the_stored_defaults_of_an_instance_itself() =>
+        Assert.Equal(["Instance", "LeasedWorkQuery", "Turn", "WorkflowQueries"], FilesUsing([Member("Instance", "Defaults")]));
+
+    [Fact]
     public void No_code_outside_Legacy_uses_a_retired_kind() =>
         Assert.Equal(["LogFormat"], FilesUsing(Type("LogKind").GetMembers().Where(kind => Historic().IsMatch(kind.Name))));
 
@@ -49,29 +53,26 @@ public sealed partial class HistoryTests
         string[] expected =
         [
             "AliasRecords: InboxTable",
-            "ApplicationClasses: ConsumerFilter TopicsClient.Management TopicsClient.Reads",
-            "ApplyRole: ApplyMethod",
             "ChecksumMark: SqliteDatabase TablesCheck",
-            "ClassHeader: EventClass Events ProjectionHarness",
-            "DynamicCalls: ApplyMethod",
             "EarlierCanceledRun: HistoryReplay WorkflowRuns",
             "EarlierColumns: AggregateTable DbContextServices",
+            "EarlierCommits: WorkflowExtensions",
+            "EarlierDefaults: ActivityRunner AggregateGuard AppendGuard CommitChecks HeldItem NamedWorker Refusals ServiceIdentity "
+                + "TurnDecisions WorkerStream",
+            "EarlierInstanceRules: CurrentVersion Instance LeasedWorkQuery",
             "EarlierRules: EventStore RuleContext",
-            "EventClasses: DeclaredTopic EventClass IdColumns",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",
             "FirstReleaseTables: SqliteDatabase",
             "Format6Workflows: WorkflowStore",
             "Format7Workflows: WorkflowStore",
             "Format8Workflows: WorkflowStore",
-            "HandlerMethods: ActorClusterConsumerServices ProjectionReader",
             "LeaselessLog: KvStore",
             "RetiredEventKinds: KafkaKinds TopicKinds",
             "RetiredWorkflowKinds: WorkflowKinds",
             "SecondRegistration: WorkerOperations",
             "UnagreedLog: FormatGate",
             "UncheckedTables: TableAdoption TablesFile",
-            "UndeclaredEvents: AggregateType",
             "UnmarkedEntries: EntryCodec",
             "UnreadableStates: StoredState",
         ];

@@ -257,6 +257,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, As(LogKind.AgreeOnRunningWork, new ActorCluster.Events.Wire.Nothing())),
         new(Nothing, As(LogKind.AgreeOnServices, new ActorCluster.Events.Wire.Nothing())),
         new(Nothing, As(LogKind.AgreeOnDeclaredOutcomes, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, As(LogKind.AgreeOnSafeRules, new ActorCluster.Events.Wire.Nothing())),
     ];
 
     /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>

@@ -35,7 +35,7 @@ public sealed class TemplateGroupTests : IDisposable
         var charges = host.Services.GetRequiredService<Template::Bank>().Charges;
         Assert.True(charges.TryRemove("1", out _));
 
-        using var renamed = await new HostBuilder().ConfigureServices(services => services
+        using var renamed = await new HostBuilder().ConfigureServices(services => services.AddActorClusterService("renamed")
             .AddSingleton(host.Cluster).AddAggregate<Template::Order>().AddConsumer<Template::StartPayment>("renamed")).StartAsync();
         await Eventually.HoldsAsync("the new group is done", async () =>
             await host.Cluster.Topics.GetGroupAsync("orders", "renamed") is { Lag: 0, Position: > 0 });

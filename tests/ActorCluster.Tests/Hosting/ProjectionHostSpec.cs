@@ -70,7 +70,7 @@ public sealed class ProjectionHostSpec : IDisposable
 
     private sealed record Sold;
 
-    [Projection("sales", topic: "orders")]
+    [Projection("sales", topic: "orders", EventType = "sold")]
     private sealed class Sales(Prices prices, ActorCluster.Client.IKeysClient keys) : Projection<Sold>
     {
         protected override void Create(ProjectionTables tables)

@@ -155,8 +155,8 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
             Assert.InRange(calls.State.Get<AggregateCache>().Bytes, 1, cacheBytes);
         }
 
-        Assert.Equal(streams + 1, counts.Of("cache.misses"));
-        Assert.Equal((streams / 500) - 1, counts.Of("cache.hits"));
+        Assert.Equal(streams, counts.Of("cache.misses"));
+        Assert.Equal(streams / 500, counts.Of("cache.hits"));
         Assert.InRange(counts.Of("cache.evictions"), streams - (cacheBytes / 320), streams);
     }
 

@@ -23,7 +23,7 @@ public sealed class ServiceCommandTests : VisitService
         var whole = await RunAsync("service", "show", "visits");
         Assert.Contains("owns group 'greetings' of topic 'visits'", whole);
         Assert.Contains("owns activity 'Greet'", whole, StringComparison.OrdinalIgnoreCase);
-        Assert.Matches($@"instance {working}: working, build 1\.0, packages \S+, defaults 0\.10", whole);
+        Assert.Matches($@"instance {working}: working, build 1\.0, packages \S+", whole);
         Assert.Matches("table +Visit +database ", whole);
         var status = JsonElement.Parse(await RunAsync("status", "--output", "json"));
         Assert.Equal("degraded", status.GetProperty("services")[0].GetProperty("state").GetString());

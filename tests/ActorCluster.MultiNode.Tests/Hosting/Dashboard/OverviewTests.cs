@@ -43,8 +43,8 @@ public sealed class OverviewTests
     {
         var upgraded = JsonSerializer.Deserialize<MemberReport>("""{"Name": "c", "Applied": 9000, "Release": "0.2.0"}""")!;
         Assert.Equal(
-            "The members run different releases: an earlier one at a, b; 0.2.0 at c",
-            Assert.Single(Of([Leader, Follower("b"), upgraded]).Concerns).Text);
+            "The members run different releases: 0.1.0 at a, b; 0.2.0 at c",
+            Assert.Single(Of([Leader with { Release = "0.1.0" }, Follower("b") with { Release = "0.1.0" }, upgraded]).Concerns).Text);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class ClassValuesTests(PostgresServer server)
     private static SteppedNode Start(ModelBench bench, string data)
     {
         bench.Publish("x", data);
-        return bench.Start(new ProjectionClass(new("m", "t"), work => work(new Payments())));
+        return bench.Start(new ProjectionClass(new("m", "t") { EventType = "x" }, work => work(new Payments())));
     }
 
     [JsonDerivedType(typeof(Card), "card")]

@@ -30,10 +30,10 @@ public sealed class ProjectedClassesTests
         income.Apply(new TillFilled(1));
         income.Apply(new TillTipped(2, "ann"));
         income.Apply(new TillFilledInEuros(3));
-        income.Apply(new { cents = 4 }, type: "foreign");
 
-        Assert.Contains("set SkipOtherTypes", Assert.Throws<JsonException>(() => income.Apply(new TillEmptied(5))).Message);
-        AssertRows(income, new TillFilled(1), new TillTipped(2, "ann"), new TillFilled(300), new TillFilled(4));
+        Assert.Throws<JsonException>(() => income.Apply(new { cents = 4 }, type: "foreign"));
+        Assert.Contains("SkipOtherTypes", Assert.Throws<JsonException>(() => income.Apply(new TillEmptied(5))).Message);
+        AssertRows(income, new TillFilled(1), new TillTipped(2, "ann"), new TillFilled(300));
     }
 
     [Fact]

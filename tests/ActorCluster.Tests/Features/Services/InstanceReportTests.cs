@@ -96,7 +96,7 @@ public sealed class InstanceReportTests : ServiceHosts
     [Fact]
     public async Task A_silent_instance_loses_its_activity_and_a_living_one_keeps_its_own()
     {
-        var flows = await StartAsync(name: null, services => services.AddWorkflows(tasks =>
+        var flows = await StartAsync("flows", services => services.AddWorkflows(tasks =>
             tasks.AddOrchestratorFunc("pay", context => context.CallActivityAsync<string>("charge"))));
         var workflows = flows.Services.GetRequiredService<DurableTaskClient>();
         using var channel = GrpcChannel.ForAddress($"http://{Node.Node.Settings.Self.Client}");
@@ -117,7 +117,8 @@ public sealed class InstanceReportTests : ServiceHosts
         for (var seconds = 0; seconds < 40; seconds += 20)
         {
             Board.Pass(20_000);
-            await Eventually.HoldsAsync("the other instance has reported", () => Board.All is [{ Instances: [{ AgeMs: < 5000 }] }]);
+            await Eventually.HoldsAsync("the other instances have reported", () =>
+                Board.All.Count(service => service.Instances is [{ AgeMs: < 5000 }]) == 2);
         }
 
         await Eventually.HoldsAsync("the activity has moved", () => attempts == 1);
@@ -126,15 +127,13 @@ public sealed class InstanceReportTests : ServiceHosts
         Assert.Equal(1, attempts);
     }
 
-    [Theory]
-    [InlineData("orders", "unready, request, handler")]
-    [InlineData(null, "handler, request")]
-    public async Task Handlers_stop_after_the_last_request(string? name, string order)
+    [Fact]
+    public async Task Handlers_stop_after_the_last_request()
     {
         List<string> steps = [];
         TaskCompletionSource handling = new();
         IHost host = null!;
-        host = await StartAsync(name, services => services
+        host = await StartAsync("orders", services => services
             .AddSingleton<Func<CancellationToken, Task>>(async stop =>
             {
                 handling.SetResult();
@@ -144,7 +143,7 @@ public sealed class InstanceReportTests : ServiceHosts
             .AddConsumer<Handler>("placed", "orders", consumer => consumer.StopTimeout = TimeSpan.Zero)
             .AddHostedService(_ => new WebServer(async () =>
             {
-                if (name is not null && (await HealthOfAsync(host, "actorcluster-service")).Status == HealthStatus.Unhealthy)
+                if ((await HealthOfAsync(host, "actorcluster-service")).Status == HealthStatus.Unhealthy)
                 {
                     steps.Add("unready");
                 }
@@ -156,7 +155,7 @@ public sealed class InstanceReportTests : ServiceHosts
 
         await host.StopAsync();
 
-        Assert.Equal(order, string.Join(", ", steps));
+        Assert.Equal("unready, request, handler", string.Join(", ", steps));
         Assert.All(Board.All, service => Assert.Empty(service.Instances));
     }
 

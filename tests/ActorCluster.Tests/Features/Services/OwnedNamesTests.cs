@@ -35,7 +35,7 @@ public sealed class OwnedNamesTests : ServiceHosts
     }
 
     [Fact]
-    public async Task An_activity_of_another_service_fails_the_start_unless_it_is_shared_or_the_host_has_no_name()
+    public async Task An_activity_of_another_service_fails_the_start_unless_it_is_shared()
     {
         await StartAsync("stock", Worker("Release"));
 
@@ -44,8 +44,7 @@ public sealed class OwnedNamesTests : ServiceHosts
         Assert.Contains("service 'mail' cannot serve activity 'release', which belongs to service 'stock'", refusal.Message);
         await StartAsync("mail", Worker("release"), service => service.Share(with: "stock", "Release"));
         await WaitForServiceAsync("mail", service => service is { State: "working", Names: ["activity 'release'"] });
-        await StartAsync(name: null, Worker("Release"));
-        await Eventually.HoldsAsync("all three workers are connected", () => Node.Node.Replica.WorkflowService.Sessions.Count == 3);
+        await Eventually.HoldsAsync("both workers are connected", () => Node.Node.Replica.WorkflowService.Sessions.Count == 2);
     }
 
     [Fact]

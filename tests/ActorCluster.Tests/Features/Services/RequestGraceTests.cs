@@ -19,7 +19,7 @@ public sealed class RequestGraceTests : ServiceHosts
             "orders",
             services => services.AddSingleton<Action>(() => Interlocked.Increment(ref _handled)).AddConsumer<Handler>("placed", "orders")
                 .AddHostedService(_ => new WebServer(PublishAndWaitAsync)),
-            service => service.RequestGrace = TimeSpan.Zero);
+            service => service.RequestGrace = TimeSpan.FromMinutes(1));
 
         await host.StopAsync();
 

@@ -40,7 +40,6 @@ public abstract class ServiceHosts : IAsyncLifetime
     protected static Task WaitForHealthAsync(IHost host, string check, HealthStatus status) =>
         Eventually.HoldsAsync($"{check} is {status}", async () => (await HealthOfAsync(host, check)).Status == status);
 
-    /// <summary>Without a name, the host is a program of an earlier release.</summary>
     protected async Task<IHost> StartAsync(string? name, Action<IServiceCollection> add, Action<ActorClusterServiceOptions>? options = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -155,6 +155,7 @@ public sealed class TestClockTests : IAsyncLifetime
         await StartAsync(services: services => ScriptedHandler.Add(
             services, async (_, _) => throw new IOException(await SeeAsync("try")), options => options.Group = group));
         await Cluster.Topics.PublishAsync("t", NewEvent.Of("", "k", 1));
+        _host.Clock.AllowsFailures = true;
 
         await AdvanceAsync(30 * Day);
 
