@@ -4,12 +4,15 @@ namespace ActorCluster.Benchmarks.Upgrade;
 
 /// <summary>
 /// Three nodes of the previous release become nodes of this build and return, one at a time, under the loads of <c>chaos</c>. The release's
-/// template runs beside them twice, with the packages of each release. In each mix of releases every node is killed once, so that both
-/// releases send and receive snapshots and large batches of events.
+/// template runs beside them. While all nodes are updated and hold the format, its updated build runs too, and is then killed. In each mix
+/// of releases every node is killed once, so that both releases send and receive snapshots and large batches of events.
 /// </summary>
 internal sealed class ClusterRoundTrip(FaultCluster cluster, ShopLoad shop)
 {
+    private const int OrdersOfBothBuilds = 100;
+
     private readonly BulkLoad _bulk = new(cluster);
+    private int _rounds;
 
     public static async Task<int> RunAsync(string program, TemplateBuilds builds)
     {
@@ -23,27 +26,53 @@ internal sealed class ClusterRoundTrip(FaultCluster cluster, ShopLoad shop)
         await cluster.WhenServingAsync();
         var bank = builds.NewFolder("cluster-bank");
         await using var released = await TemplateInstance.ConnectAsync(builds.Released, builds.NewFolder("a"), bank, cluster.Endpoints);
-        await using var updated = await TemplateInstance.ConnectAsync(builds.Updated, builds.NewFolder("b"), bank, cluster.Endpoints);
         var shop = new ShopLoad(bank);
         var trip = new ClusterRoundTrip(cluster, shop);
-        var round = 0;
-        foreach (var next in new[] { null, program })
-        {
-            foreach (var node in cluster.Nodes)
-            {
-                shop.Start(released, updated);
-                if (await trip.ReplaceAsync(node, next, round++) is { } broken)
-                {
-                    Console.WriteLine($"{cluster.Log}\n{broken}");
-                    return 1;
-                }
 
-                await shop.JudgeAsync(cluster.Endpoints, released, updated);
-                Console.WriteLine($"      the template's {shop.Count} orders so far are settled; every promise was kept");
-            }
+        // The released service has moved the data to its format, so the hold matters only to updated nodes.
+        foreach (var node in cluster.Nodes)
+        {
+            await File.AppendAllTextAsync(node.SettingsFile, "\nactorcluster.hold-log-format = on\n");
         }
 
-        return 0;
+        if (!await trip.ReplaceAllAsync(program: null, released))
+        {
+            return 1;
+        }
+
+        await using (var updated = await TemplateInstance.ConnectAsync(builds.Updated, builds.NewFolder("b"), bank, cluster.Endpoints))
+        {
+            shop.Start(released, updated);
+            await shop.WhenPlacedAsync(OrdersOfBothBuilds);
+            await shop.StopAsync();
+            await shop.JudgeAsync(cluster.Endpoints, released, updated);
+            shop.Start(updated);
+            await shop.WhenPlacedAsync(OrdersOfBothBuilds);
+            await updated.KillAsync();
+            await shop.StopAsync();
+            Console.WriteLine($"both builds of the template have run; the updated one is killed with {shop.InFlight} payments in flight");
+        }
+
+        return await trip.ReplaceAllAsync(program, released) ? 0 : 1;
+    }
+
+    /// <returns>False if a promise was broken.</returns>
+    private async Task<bool> ReplaceAllAsync(string? program, TemplateInstance template)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            shop.Start(template);
+            if (await ReplaceAsync(node, program, _rounds++) is { } broken)
+            {
+                Console.WriteLine($"{cluster.Log}\n{broken}");
+                return false;
+            }
+
+            await shop.JudgeAsync(cluster.Endpoints, template);
+            Console.WriteLine($"      the template's {shop.Count} orders so far are settled; every promise was kept");
+        }
+
+        return true;
     }
 
     /// <param name="replaced">The node that changes its release.</param>

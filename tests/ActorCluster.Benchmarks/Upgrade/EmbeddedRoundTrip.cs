@@ -5,6 +5,7 @@ namespace ActorCluster.Benchmarks.Upgrade;
 /// <summary>
 /// The previous release's template, with its embedded node and an archive, is updated to this build's packages and rolled back. That
 /// happens on one disk, through the archive as on an ephemeral disk, and through a backup. Payments are in flight at each change.
+/// The updated build holds the log format.
 /// </summary>
 internal sealed class EmbeddedRoundTrip(string program, TemplateBuilds builds)
 {
@@ -74,7 +75,8 @@ internal sealed class EmbeddedRoundTrip(string program, TemplateBuilds builds)
         Console.WriteLine($"through a backup: the release opens the {count} orders that this build has saved");
     }
 
-    private Task<TemplateInstance> StartAsync(string build, string disk) => TemplateInstance.EmbedAsync(build, disk, _bank, _archive);
+    private Task<TemplateInstance> StartAsync(string build, string disk) =>
+        TemplateInstance.EmbedAsync(build, disk, _bank, _archive, holdsFormat: build == builds.Updated);
 
     private async Task EndUnderLoadAsync(TemplateInstance instance, Func<Task> end)
     {

@@ -8,7 +8,7 @@ namespace ActorCluster.Benchmarks.Upgrade;
 /// <summary>The previous release's template, built with the packages of that release and with those of this checkout.</summary>
 internal sealed class TemplateBuilds : IDisposable
 {
-    private const string Commit = "ce5fa83ec124161f85992add6d1ee386fdb17d21";
+    private const string Commit = "d186ce8a1cee7cda79469e61769bb51a375d7f0c";
 
     /// <summary>Replaces the template's stand-in for another company, because that forgets its charges with the process.</summary>
     private const string Bank = """
@@ -38,6 +38,10 @@ internal sealed class TemplateBuilds : IDisposable
 
     public string Released => Path.Combine(_folder.FullName, "released", "Service.dll");
 
+    /// <summary>As <see cref="Released"/>, but with the defaults of 0.10, so its data keeps log format 10.</summary>
+    public string Earlier => Path.Combine(_folder.FullName, "earlier", "Service.dll");
+
+    /// <summary>Has the changelog's one edit.</summary>
     public string Updated => Path.Combine(_folder.FullName, "updated", "Service.dll");
 
     private static string Checkout => Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
@@ -56,7 +60,12 @@ internal sealed class TemplateBuilds : IDisposable
         var template = Path.Combine(builds._folder.FullName, "template");
         Directory.Move(Path.Combine(release, "src", "examples", "Template"), template);
         await File.WriteAllTextAsync(Path.Combine(template, "Service", "Bank.cs"), Bank);
+        var registration = Path.Combine(template, "Service", "Registration.cs");
+        var source = await File.ReadAllTextAsync(registration);
         await builds.CompileAsync(template, released, builds.Released);
+        await File.WriteAllTextAsync(registration, source.Replace("V0_11", "V0_10"));
+        await builds.CompileAsync(template, released, builds.Earlier);
+        await File.WriteAllTextAsync(registration, source.Replace(" ReleaseDefaults.V0_11,", ""));
         await builds.CompileAsync(template, updated, builds.Updated);
         return builds;
     }

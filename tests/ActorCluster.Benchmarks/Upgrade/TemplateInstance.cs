@@ -19,12 +19,12 @@ internal sealed class TemplateInstance(ChildProgram program, string url, string 
         StartAsync(build, folder, bank, endpoints, [$"--ConnectionStrings:ActorCluster=Endpoints={endpoints}"]);
 
     /// <summary>The node makes a snapshot every few seconds. With an archive and an empty folder, it takes over from production.</summary>
-    public static Task<TemplateInstance> EmbedAsync(string build, string folder, string bank, string? archive)
+    public static Task<TemplateInstance> EmbedAsync(string build, string folder, string bank, string? archive, bool holdsFormat = false)
     {
         string[] at = [.. FreePorts.Take(3).Select(port => $"127.0.0.1:{port}")];
         List<string> settings =
         [
-            "DataDirectory=node-data", "Snapshot:Entries=100",
+            "DataDirectory=node-data", "Snapshot:Entries=100", $"HoldLogFormat={holdsFormat}",
             $"Members:n1:Client={at[0]}", $"Members:n1:Http={at[1]}", $"Members:n1:Remoting={at[2]}",
         ];
         if (archive is not null)
@@ -33,6 +33,21 @@ internal sealed class TemplateInstance(ChildProgram program, string url, string 
         }
 
         return StartAsync(build, folder, bank, at[0], settings.Select(setting => $"--ActorCluster:{setting}"));
+    }
+
+    /// <summary>One of several hosts whose nodes are one cluster. Each member has a client, an HTTP and a remoting address.</summary>
+    public static Task<TemplateInstance> EmbedMemberAsync(string build, string folder, string bank, string[][] members, int own)
+    {
+        var settings = members.SelectMany((at, place) => (string[])
+            [$"Members:n{place}:Client={at[0]}", $"Members:n{place}:Http={at[1]}", $"Members:n{place}:Remoting={at[2]}"]);
+        string[] all = [$"Node=n{own}", "DataDirectory=node-data", "Snapshot:Entries=100", .. settings];
+        return StartAsync(build, folder, bank, members[own][0], all.Select(setting => $"--ActorCluster:{setting}"));
+    }
+
+    public async Task<bool> IsHealthyAsync()
+    {
+        using var response = await _http.GetAsync("health");
+        return await response.Content.ReadAsStringAsync() == "Healthy";
     }
 
     public Task<bool> TryPlaceAsync(string order) => TryAsync(_http.PostAsJsonAsync($"orders/{order}", new { item = "tea", total = 5 }));
@@ -84,7 +99,12 @@ internal sealed class TemplateInstance(ChildProgram program, string url, string 
         string[] arguments = [build, "--urls", url, $"--Bank={bank}", "--Logging:LogLevel:Microsoft.AspNetCore=Error",
             "--Logging:LogLevel:Microsoft.DurableTask=Error", "--Logging:LogLevel:Microsoft.EntityFrameworkCore=Error", .. settings];
         var program = new ChildProgram(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = folder });
-        await program.WhenPrintedAsync("Application started");
+        if (await Record.ExceptionAsync(() => program.WhenPrintedAsync("Application started")) is { } failure)
+        {
+            await program.DisposeAsync();
+            throw new InvalidOperationException($"{build} has not started:\n{program.Output}", failure);
+        }
+
         return new(program, url, endpoints);
     }
 

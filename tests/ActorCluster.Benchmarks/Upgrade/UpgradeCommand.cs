@@ -7,13 +7,14 @@ internal static class UpgradeCommand
 {
     private const string Cluster = "cluster";
     private const string Embedded = "embedded";
+    private const string Hosts = "hosts";
 
     public static Command Create()
     {
-        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.10.0 (ce5fa83e)" }.AcceptExistingOnly();
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.11.0 (d186ce8a)" }.AcceptExistingOnly();
         var packages = new Option<DirectoryInfo>("--packages") { Description = "That release's packages. Default: packs them from git" }
             .AcceptExistingOnly();
-        var only = new Option<string>("--only") { Description = "One of the two round trips" }.AcceptOnlyFromAmong(Cluster, Embedded);
+        var only = new Option<string>("--only") { Description = "One of the three trips" }.AcceptOnlyFromAmong(Cluster, Embedded, Hosts);
         var command = new Command("upgrade", "Upgrades from the previous release and back under load, and checks every promise")
         {
             from, packages, only,
@@ -22,12 +23,17 @@ internal static class UpgradeCommand
         {
             var program = parsed.GetValue(from)!.FullName;
             using var builds = await TemplateBuilds.BuildAsync(parsed.GetValue(packages));
-            if (parsed.GetValue(only) != Cluster)
+            if (parsed.GetValue(only) is null or Embedded)
             {
                 await EmbeddedRoundTrip.RunAsync(program, builds);
             }
 
-            return parsed.GetValue(only) == Embedded ? 0 : await ClusterRoundTrip.RunAsync(program, builds);
+            if (parsed.GetValue(only) is null or Hosts)
+            {
+                await RollingHosts.RunAsync(builds);
+            }
+
+            return parsed.GetValue(only) is null or Cluster ? await ClusterRoundTrip.RunAsync(program, builds) : 0;
         });
         return command;
     }

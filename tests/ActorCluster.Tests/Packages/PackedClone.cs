@@ -27,6 +27,9 @@ public sealed partial class PackedClone : IDisposable
     /// <summary>For a package that stands in for one of an earlier release.</summary>
     public string EarlierVersion { get; } = $"0.0.0-test{Guid.NewGuid():N}";
 
+    /// <summary>For the packages of the last release.</summary>
+    public string ReleasedVersion { get; } = $"0.0.0-released{Guid.NewGuid():N}";
+
     private static string PackagesFolder => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
@@ -98,9 +101,10 @@ public sealed partial class PackedClone : IDisposable
         }
 
         Directory.Delete(Folder, recursive: true);
+        string[] versions = [Version, EarlierVersion, ReleasedVersion];
         foreach (var package in Directory.GetDirectories(PackagesFolder, "actorcluster*"))
         {
-            foreach (var copy in new[] { Version, EarlierVersion }.Select(each => Path.Combine(package, each)).Where(Directory.Exists))
+            foreach (var copy in versions.Select(each => Path.Combine(package, each)).Where(Directory.Exists))
             {
                 Directory.Delete(copy, recursive: true);
             }

@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace ActorCluster.Tests.Packages;
 
 /// <summary>A web service among the last release's examples, running at a free port.</summary>
@@ -16,15 +14,6 @@ internal sealed class ReleasedService(BackgroundProgram program, string url) : I
     }
 
     public Task<string> GetAsync(string path) => _http.GetStringAsync(path);
-
-    public async Task PostAsync(string path, int expectedStatus = 200)
-    {
-        using var response = await _http.PostAsync(path, content: null);
-        Assert.Equal((path, expectedStatus), (path, (int)response.StatusCode));
-    }
-
-    public Task ShowsAsync(string path, string expected) =>
-        Eventually.HoldsAsync($"{path} shows {expected}", async () => (await GetAsync(path)).Contains(expected));
 
     public ValueTask DisposeAsync()
     {

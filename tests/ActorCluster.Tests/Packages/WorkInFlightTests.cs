@@ -7,10 +7,10 @@ using Xunit;
 
 namespace ActorCluster.Tests.Packages;
 
-/// <summary>The last release's template, on today's packages, names the latest defaults while it has payments in flight.</summary>
+/// <summary>Programs are killed on the last release's packages, get the changelog's steps and today's packages, and finish.</summary>
 [Collection(nameof(PackagesSpec))]
 [Long(TimeoutMinutes = 20)]
-public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
+public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
 {
     /// <summary>
     /// Replaces the template's stand-in for another company, because that forgets its charges with the process. While the bank is down, a
@@ -47,13 +47,14 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
     public void Dispose() => _http.Dispose();
 
     [FactNeeding("git")]
-    public async Task Payments_that_began_without_the_new_defaults_are_paid_once_with_them()
+    public async Task The_template_pays_each_order_once()
     {
-        _folder = Path.Combine((await LastRelease.ExtractAsync(packed)).TakeTemplate(), "Service");
+        var release = await LastRelease.ExtractAsync(packed);
+        _folder = Path.Combine(release.TakeTemplate(), "Service");
         await File.WriteAllTextAsync(Path.Combine(_folder, "Bank.cs"), Bank);
         Directory.CreateDirectory(BankFolder);
         using var cluster = new ActorClusterClient(_addresses[1]);
-        await using (var released = await BuildAndStartAsync())
+        await using (var released = await BuildAndStartAsync(await release.PackReleasedAsync()))
         {
             await PlaceAsync("earlier");
             await WhenPaidAsync(["earlier"]);
@@ -61,28 +62,67 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
             await Task.WhenAll(InFlight.Select(PlaceAsync));
             await Eventually.HoldsAsync("each payment has called the bank", () => InFlight.All(order => CountCalls("missed", order) > 0));
             await Eventually.HoldsAsync("a failed call is repeated", () => CountCalls("missed", "failing-1") > 1);
-            Assert.Equal("0.10", await EarliestReleaseOfAsync(cluster));
+            Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
             await released.KillAsync();
         }
 
-        await NameLatestDefaultsAsync();
+        LastRelease.TakeChangelogSteps(_folder);
         File.Delete(Path.Combine(BankFolder, "down"));
-        await using var named = await BuildAndStartAsync();
+        await using var updated = await BuildAndStartAsync(release.TodaysPackages);
 
         await PlaceAsync("later");
 
         string[] orders = ["earlier", .. InFlight, "later"];
         await WhenPaidAsync(orders);
-        var service = await Eventually.GetAsync("the service works", async () =>
-            (await ListServicesAsync(cluster)).SingleOrDefault(each => each is { Name: "orders", State: "working" }));
-        Assert.Equal("0.11", Assert.Single(service.Instances).Defaults);
-        Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
+        await Eventually.HoldsAsync("the service works", async () =>
+            (await ListServicesAsync(cluster)).Any(each => each is { Name: "orders", State: "working" }));
+        Assert.Equal("0.12", await EarliestReleaseOfAsync(cluster));
         await Assert.AllAsync(orders, async order =>
         {
             var events = await cluster.Streams.ReadAsync("orders", order).Select(each => each.Type).ToListAsync();
             Assert.Equal(["OrderPlaced", "OrderPaid"], events);
             Assert.Equal(1, CountCalls("charged", order));
         });
+    }
+
+    /// <summary>The nodes are updated first, so today's serve the released worker too.</summary>
+    [FactNeeding("git")]
+    public async Task The_books_of_the_subscription_example_add_up()
+    {
+        var release = await LastRelease.ExtractAsync(packed);
+        var program = await release.BuildExampleAsync("Billing", await release.PackReleasedAsync());
+        var nodes = await PackageReadme.StartClusterAsync(packed);
+        await using var up = nodes.Up;
+        using var cluster = new ActorClusterClient(nodes.Client);
+        var endpoints = $"--Endpoints={nodes.Client}";
+        await PackedClone.RunAsync(release.Root, "dotnet", program, "subscribe", "8", endpoints);
+        await using (var released = await StartWorkerAsync())
+        {
+            await WhenEachHasMoreInvoicesAsync();
+            Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
+            await released.KillAsync();
+        }
+
+        LastRelease.TakeChangelogSteps(release.Root);
+        await release.BuildExampleAsync("Billing");
+        await using var updated = await StartWorkerAsync();
+
+        await WhenEachHasMoreInvoicesAsync();
+        Assert.Contains("The books add up", await PackedClone.RunAsync(release.Root, "dotnet", program, "audit", "8", endpoints));
+        Assert.Equal("0.12", await EarliestReleaseOfAsync(cluster));
+
+        Task<BackgroundProgram> StartWorkerAsync() => BackgroundProgram.StartAsync(
+            "Application started", release.Root, "dotnet", program, "work", endpoints, "--Logging:LogLevel:Microsoft.Hosting=Information");
+
+        // The cards of customers 3 and 7 are declined in the sixth month, and their workflows then wait for an approval.
+        async Task WhenEachHasMoreInvoicesAsync()
+        {
+            var from = TopicStart.Offset(((await cluster.Topics.GetAsync("billing-invoices"))?.LastOffset ?? 0) + 1);
+            await Eventually.HoldsAsync("six customers have two more invoices", async () =>
+                await cluster.Topics.GetAsync("billing-invoices") is not null
+                && await cluster.Topics.ReadAsync("billing-invoices", from, type: "Issued").CountBy(each => each.Key.Split('/')[0])
+                    .CountAsync(customer => customer.Value >= 2) >= 6);
+        }
     }
 
     private static async Task<IReadOnlyList<ServiceReply>> ListServicesAsync(ActorClusterClient cluster) =>
@@ -93,17 +133,9 @@ public sealed class NewDefaultsTests(PackedClone packed) : IDisposable
 
     private int CountCalls(string outcome, string order) => Directory.GetFiles(BankFolder, $"{outcome}.{order}.*").Length;
 
-    private async Task NameLatestDefaultsAsync()
+    private async Task<BackgroundProgram> BuildAndStartAsync(string[] packages)
     {
-        var file = Path.Combine(_folder, "Registration.cs");
-        var source = await File.ReadAllTextAsync(file);
-        Assert.Contains("V0_10", source);
-        await File.WriteAllTextAsync(file, source.Replace("V0_10", "V0_11"));
-    }
-
-    private async Task<BackgroundProgram> BuildAndStartAsync()
-    {
-        await PackedClone.CompileAsync(_folder, "build", "--nologo", "-v", "quiet", $"-p:ActorClusterVersion=[{packed.Version}]");
+        await PackedClone.CompileAsync(_folder, ["build", "--nologo", "-v", "quiet", .. packages]);
         return await BackgroundProgram.StartAsync(
             "Application started", _folder, "dotnet", "bin/Debug/net10.0/Service.dll", "--urls", $"http://{_addresses[0]}",
             $"--ActorCluster:Members:n1:Client={_addresses[1]}", $"--ActorCluster:Members:n1:Http={_addresses[2]}",
