@@ -55,6 +55,32 @@ public sealed class DeniedCommitTests
     }
 
     [Fact]
+    public async Task A_denied_commit_throws_in_an_instance_with_the_earliest_defaults()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");
+        await using var listener = await ClientListener.StartAsync(cluster.Nodes[0]);
+        var address = $"{cluster.Nodes[0].Settings.Self.Client}";
+        await AddUsersAsync(address);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorClusterClient($"Endpoints={address};User=shop;Password=pw").AddService("shop", BeginsWith.Defaults0);
+        builder.Services.AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            var failure = await Record.ExceptionAsync(() => context.CommitAsync(new AtomicCommit().Publish("1", new Paid())));
+            return ((ActorClusterException)failure).Code;
+        }));
+        using var service = builder.Build();
+        await service.StartAsync();
+        var client = service.Services.GetRequiredService<DurableTaskClient>();
+
+        var id = await client.ScheduleNewOrchestrationInstanceAsync("flow");
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var ended = await client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, timeout.Token);
+        Assert.Equal(ErrorCodes.PermissionDenied, ended.ReadOutputAs<string>());
+        await service.StopAsync();
+    }
+
+    [Fact]
     public async Task A_worker_cannot_wait_for_a_stream_that_its_user_may_not_read()
     {
         await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");

@@ -34,6 +34,18 @@ public sealed class UncheckedCommitTests : Deployments
         Assert.Equal(["earlier"], await Cluster.Topics.ReadAsync("shelves").Select(each => each.Key).ToListAsync());
     }
 
+    [Fact]
+    public async Task A_decision_refuses_a_plain_publish_even_with_the_earliest_defaults()
+    {
+        using var service = await StartServiceAsync(BeginsWith.Defaults0);
+
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", "decision", new StartOrchestrationOptions("earlier"));
+        await Client.RaiseEventAsync("earlier", "go", true);
+
+        Assert.Contains("context.UpdateAsync<Shelf>", (await EndAsync("earlier")).FailureDetails?.ErrorMessage);
+        Assert.Null(await Cluster.Topics.GetAsync("shelves"));
+    }
+
     [Theory]
     [InlineData(BeginsWith.Defaults0, 1)]
     [InlineData(BeginsWith.Defaults10, 2)]
@@ -56,10 +68,12 @@ public sealed class UncheckedCommitTests : Deployments
     private static async Task PublishAsync(TaskOrchestrationContext context, string way)
     {
         await context.WaitForExternalEvent<bool>("go");
-        var commit = new AtomicCommit().Publish(context.InstanceId, new Filled(1));
+        var id = context.InstanceId;
+        var commit = new AtomicCommit().Publish(id, new Filled(1));
         await (way switch
         {
             "commit" => context.CommitAsync(commit),
+            "decision" => context.CommitAsync("fill", decided => Task.FromResult(decided.Publish(id, new Filled(1)).Count)),
             "child" => context.CallSubOrchestratorAsync("child", context.InstanceId),
             _ => context.CallActivityAsync("publish", new Filled(1)),
         });
