@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Testing;
 using ActorCluster.Hosting;
 using Xunit;
@@ -80,6 +81,14 @@ public sealed class DispatchTests : ConsumerTestBase
     }
 
     [Fact]
+    public void A_method_gets_a_class_of_another_project_than_its_handler_s() =>
+        Assert.NotNull(Find<Recorder<FormatRequest>>(NewEvent.For("k", new FormatRequest("desk", 1))));
+
+    [Fact]
+    public void A_method_for_a_generic_class_gets_the_type_that_its_attribute_names() =>
+        Assert.NotNull(Find<Recorder<Envelope<Credited>>>(NewEvent.For("k", new Envelope<Credited>(new(1)))));
+
+    [Fact]
     public void An_object_without_a_class_of_its_own_is_refused()
     {
         object[] nameless = [new { amount = 1 }, "text", new[] { new Credited(1) }, NewEvent.Of("a", "k", 1), CancellationToken.None];
@@ -103,6 +112,9 @@ public sealed class DispatchTests : ConsumerTestBase
         new UndeclaredMethods(typeof(THandler), HandlerMethod.AllOf(typeof(THandler))).Find(ClusterModelFactory.Event(published));
 
     private sealed record Labeled(decimal Amount, string? Coupon);
+
+    [EventType("envelope")]
+    private sealed record Envelope<T>(T Body);
 
     private record Opening;
 

@@ -19,7 +19,10 @@ internal static class EventClasses
     public static IReadOnlyList<EventClass> Under(Type baseType, Assembly home) => s_under.GetOrAdd((baseType, home), static key =>
     {
         Assembly[] assemblies = TypeFields.IsOfFramework(key.Base) ? [key.Home] : [key.Home, key.Base.Assembly];
-        var found = assemblies.Distinct().SelectMany(TypesOf)
+
+        // An assembly lists only the definition of a generic class.
+        Type[] constructed = key.Base.IsConstructedGenericType ? [key.Base] : [];
+        var found = assemblies.Distinct().SelectMany(TypesOf).Concat(constructed)
             .Where(type => key.Base.IsAssignableFrom(type) && CanBeEvent(type))
             .Select(EventClass.Unchecked)
             .ToList();
