@@ -56,7 +56,9 @@ public sealed class OpenTransactionTests(SharedNode node, PostgresServer server)
         await PassAsync(frozen);
         Assert.Equal(1, await TotalAsync(other));
 
+        // The first wait lets a report that is still on its way arrive.
         frozen.Get<InstanceReporter>().Dispose();
+        await PassAsync(other);
         await PassAsync(other);
         await PassAsync(other);
 

@@ -11,18 +11,27 @@ internal static class TextInput
     /// <exception cref="FormatException">A byte is invalid in that encoding, or is zero.</exception>
     public static string ReadAll(Stream source, Encoding? encoding = null)
     {
-        using var reader = new StreamReader(source, encoding ?? Utf8);
+        encoding ??= Utf8;
+        using var reader = new StreamReader(source, encoding);
         try
         {
             var text = reader.ReadToEnd();
+
+            // The decoder that a mark selects replaces invalid bytes instead of throwing.
+            if (!reader.CurrentEncoding.Equals(encoding) && text.Contains('\uFFFD'))
+            {
+                throw new FormatException($"a character is not valid {NameOf(reader)}");
+            }
+
             return text.Contains('\0')
                 ? throw new FormatException("there is a zero byte: this is no text, or UTF-16 without a byte order mark")
                 : text;
         }
         catch (DecoderFallbackException e)
         {
-            var name = reader.CurrentEncoding.WebName.ToUpperInvariant();
-            throw new FormatException($"the byte 0x{Convert.ToHexString(e.BytesUnknown ?? [])} is not {name}", e);
+            throw new FormatException($"the byte 0x{Convert.ToHexString(e.BytesUnknown ?? [])} is not {NameOf(reader)}", e);
         }
     }
+
+    private static string NameOf(StreamReader reader) => reader.CurrentEncoding.WebName.ToUpperInvariant();
 }

@@ -32,7 +32,8 @@ public sealed class KvRequestsSpec
     public void What_is_no_message_is_invalid()
     {
         Assert.Equal(Failure.Types.Code.Invalid, KvRequests.ValidatePut(new byte[] { 0x0a, 0x7f })!.Code);
-        Assert.Equal(Failure.Types.Code.Invalid, KvRequests.Validate(new TxnRequest { Success = { new RequestOp() } }, maxOperations: 128)!.Code);
+        Assert.Equal(
+            Failure.Types.Code.Invalid, KvRequests.Validate(new TxnRequest { Success = { new RequestOp() } }, maxOperations: 128)!.Code);
     }
 
     private static RequestOp Put() => new() { RequestPut = new PutRequest { Key = Key } };

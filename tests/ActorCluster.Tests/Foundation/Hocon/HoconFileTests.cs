@@ -114,6 +114,8 @@ public sealed class HoconFileTests : IDisposable
         Assert.StartsWith($"{file}: there is a zero byte: this is no text, or UTF-16 without a byte", ErrorOf(file));
         File.WriteAllBytes(file, [.. "\uFEFFa = "u8, 0xEB, .. "\n"u8]);
         Assert.StartsWith($"{file}: the byte 0xEB is not UTF-8", ErrorOf(file));
+        File.WriteAllBytes(file, [.. Encoding.Unicode.GetBytes("\uFEFFa = "), 0x00, 0xD8, .. Encoding.Unicode.GetBytes("\n")]);
+        Assert.StartsWith($"{file}: a character is not valid UTF-16", ErrorOf(file));
     }
 
     [Fact]
