@@ -58,7 +58,7 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
             await AssertSameAsync(marten, client, id, hasMetadata);
         }
 
-        await client.Topics.PublishAsync($"{ids[0]}", new ItemAdded(-1, "new"));
+        await client.Streams.Of<Order>("orders").UpdateAsync(ids[0], _ => [new ItemAdded(-1, "new")]);
         await Eventually.HoldsAsync("the group has no lag", async () =>
             await client.Topics.GetGroupAsync("orders", "billing") is { Lag: 0 });
         Assert.Equal([-1], handled);

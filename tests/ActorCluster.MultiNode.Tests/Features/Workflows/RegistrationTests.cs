@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Access;
 using ActorCluster.Workflows;
@@ -48,17 +49,21 @@ public sealed class RegistrationTests
         using var guest = await StartAsync(OptionsOf("guest"));
         var client = host.Services.GetRequiredService<DurableTaskClient>();
 
-        foreach (var (key, expected) in new[] { ("a/1", "stored"), ("b/1", ErrorCodes.PermissionDenied) })
-        {
-            var id = await client.ScheduleNewOrchestrationInstanceAsync("store", key);
-            await client.RaiseEventAsync(id, "value", "v");
-            Assert.Equal(expected, await client.OutputOfAsync<string>(id));
-        }
+        Assert.Equal("stored", await client.OutputOfAsync<string>(await BeginAsync("a/1")));
+        await BeginAsync("b/1");
+        await Eventually.HoldsAsync("the denied commit waits", () => node.Node.Replica.WorkflowHealth.CountOf(WaitProblem.Retrying) == 1);
 
         var refusal = await Assert.ThrowsAsync<RpcException>(
             () => guest.Services.GetRequiredService<DurableTaskClient>().ScheduleNewOrchestrationInstanceAsync("store", "a/2"));
         Assert.Equal(StatusCode.PermissionDenied, refusal.StatusCode);
         await Task.WhenAll(host.StopAsync(), guest.StopAsync());
+
+        async Task<string> BeginAsync(string key)
+        {
+            var id = await client.ScheduleNewOrchestrationInstanceAsync("store", key);
+            await client.RaiseEventAsync(id, "value", "v");
+            return id;
+        }
 
         ActorClusterClientOptions OptionsOf(string user) =>
             new() { Endpoints = node.Client, CaFile = authority.CaFile, User = user, Password = TestUsers.Password };
@@ -139,14 +144,7 @@ public sealed class RegistrationTests
 
     private static async Task<string> StoreAsync(TaskOrchestrationContext context, string key)
     {
-        try
-        {
-            await context.CommitAsync(new AtomicCommit().PutValue(key, await context.WaitForExternalEvent<string>("value")));
-            return "stored";
-        }
-        catch (ActorClusterException refusal)
-        {
-            return refusal.Code;
-        }
+        await context.CommitAsync(new AtomicCommit().PutValue(key, await context.WaitForExternalEvent<string>("value")));
+        return "stored";
     }
 }
