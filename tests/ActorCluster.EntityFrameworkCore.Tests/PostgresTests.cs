@@ -20,11 +20,10 @@ public sealed class PostgresTests : DatabaseTest
             .Where(method => method.ReturnType == typeof(Task) && !method.Name.Contains("files_of_SQLite", StringComparison.Ordinal))
             .ToDictionary(method => method.Name);
 
-    private readonly SharedNode _node;
     private readonly PostgresServer _server;
 
     public PostgresTests(SharedNode node, PostgresServer server)
-        : base(node) => (_node, _server) = (node, server);
+        : base(node) => _server = server;
 
     public static TheoryData<string> SharedTests => [.. Shared.Keys];
 
@@ -35,7 +34,10 @@ public sealed class PostgresTests : DatabaseTest
         var method = Shared[name];
         foreach (var arguments in method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).DefaultIfEmpty())
         {
-            var test = (DatabaseTest)Activator.CreateInstance(method.DeclaringType!, _node)!;
+            // Each test is a service, and one space does not take so many.
+            var node = new SharedNode();
+            await node.InitializeAsync();
+            var test = (DatabaseTest)Activator.CreateInstance(method.DeclaringType!, node)!;
             test.Connection = _server.NewDatabase();
             try
             {
@@ -44,6 +46,7 @@ public sealed class PostgresTests : DatabaseTest
             finally
             {
                 await test.DisposeAsync();
+                await node.DisposeAsync();
             }
         }
     }

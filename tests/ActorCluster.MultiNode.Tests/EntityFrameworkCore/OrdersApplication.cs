@@ -92,6 +92,7 @@ internal static class OrdersApplication
 
     private sealed class Billing(ShopDb db, Inbox<ShopDb> inbox, Outbox<ShopDb> outbox) : ITopicHandler<Order>
     {
+        [HandlesEventType("placed")]
         public Task HandleAsync(TopicEvent<Order> received, CancellationToken cancellationToken) =>
             inbox.HandleOnceAsync(db, "billing", received, () =>
             {

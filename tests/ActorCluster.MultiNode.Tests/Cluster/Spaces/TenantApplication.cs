@@ -21,14 +21,10 @@ internal sealed class TenantApplication(IHost host) : IAsyncDisposable
     public IActorCluster Cluster => host.Services.GetRequiredService<IActorCluster>();
 
     public static async Task<TenantApplication> StartAsync(
-        string endpoints, string folder, TimeSpan bookAfter = default, string spaces = "t-*", string? service = null)
+        string endpoints, string folder, TimeSpan bookAfter = default, string spaces = "t-*")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        if (service is not null)
-        {
-            builder.Services.AddActorClusterService(service);
-        }
-
+        builder.Services.AddActorClusterService("shop");
         ShopDb.AddTo(builder.Services, $"Data Source={Path.Combine(folder, "shop.db")}")
             .AddActorClusterClient($"Endpoints={endpoints};RetryFor=00:01:00")
             .AddOutbox<ShopDb>(spaces)

@@ -24,7 +24,7 @@ public sealed class SleepingSpaceTests : IAsyncLifetime
     [Fact]
     public async Task Routine_reports_wake_no_sleeping_space()
     {
-        await using var shop = await TenantApplication.StartAsync(_cluster.Endpoints, _cluster.Nodes[0].Folder, service: "shop");
+        await using var shop = await TenantApplication.StartAsync(_cluster.Endpoints, _cluster.Nodes[0].Folder);
         await shop.AddTenantAsync("t-a");
         await shop.OrderAsync("t-a");
         await shop.AssertBooksAsync("t-a");

@@ -65,7 +65,7 @@ internal static class FaultyShop
     {
         var options = bill.Total == PatientTotal ? TaskOptions.FromRetryPolicy(new(int.MaxValue, TimeSpan.FromHours(1))) : null;
         await context.CallActivityAsync(nameof(Charge), input: null, options);
-        await context.CommitAsync(new AtomicCommit().Publish(bill.OrderId, new OrderPaid()));
+        await context.UpdateAsync<Order>(bill.OrderId, _ => [new OrderPaid()]);
     }
 
     [Topic("orders")]
