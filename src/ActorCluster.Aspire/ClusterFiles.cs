@@ -28,7 +28,10 @@ internal sealed class ClusterFiles(ActorClusterResource cluster, RunFolder run)
         "}",
     ]);
 
-    /// <summary>Records the number of nodes. With another number, the nodes would wait forever for a majority of the old members.</summary>
+    /// <summary>
+    /// Lets the first run create the cluster, and records the number of nodes. With another number, the nodes would wait forever for a
+    /// majority of the old members.
+    /// </summary>
     public void ClaimDataDirectory()
     {
         var (record, count) = (Path.Combine(DataDirectory, "node-count"), $"{cluster.Nodes.Count}");
@@ -37,6 +40,9 @@ internal sealed class ClusterFiles(ActorClusterResource cluster, RunFolder run)
             if (!File.Exists(record))
             {
                 Directory.CreateDirectory(DataDirectory);
+
+                // This is the file of "actorcluster init". The record comes second, so an interrupted first run is repeated.
+                File.WriteAllBytes(Path.Combine(DataDirectory, "new-cluster"), []);
                 File.WriteAllText(record, count);
             }
             else if (File.ReadAllText(record).Trim() is var earlier && earlier != count)

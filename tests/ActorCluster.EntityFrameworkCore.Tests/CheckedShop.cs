@@ -42,7 +42,7 @@ public sealed class CheckedShop : IAsyncLifetime
     {
         _host = new Build().Create(Database, node => node.Hocon = $$"""
             actorcluster {
-              data-directory = {{HoconWriter.Quote(Path.Combine(Folder, "data"))}}
+              data-directory = {{HoconWriter.Quote(Directory.CreateDirectory(Path.Combine(Folder, "data")).FullName)}}
               members.n1 { client = "127.0.0.1:{{_ports[0]}}", http = "127.0.0.1:{{_ports[1]}}", remoting = "127.0.0.1:{{_ports[2]}}" }
               auth.bcrypt-cost = 4
             }

@@ -18,7 +18,7 @@ internal static class ApplicationHost
             return builder;
         }
 
-        builder.Configuration["ActorCluster:DataDirectory"] = Path.Combine(folder.FullName, "data");
+        builder.Configuration["ActorCluster:DataDirectory"] = folder.CreateSubdirectory("data").FullName;
         foreach (var address in new[] { "Client", "Http", "Remoting" })
         {
             builder.Configuration[$"ActorCluster:Members:n1:{address}"] = "127.0.0.1:0";

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Sagas;
 using Akka.Configuration;
 
@@ -27,6 +28,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     {
         this.folder = folder;
         this.sagas = sagas;
+        NewCluster.PermitIfEmpty(folder);
         var ports = FreePorts(9);
         var members = names.Select((name, i) =>
             $"{name} {{ client = \"127.0.0.1:{ports[i]}\", http = \"127.0.0.1:{ports[i + 3]}\", remoting = \"127.0.0.1:{ports[i + 6]}\" }}");

@@ -19,6 +19,7 @@ internal static class CommandTree
     private static readonly OrderedDictionary<string, Func<Command>> Commands = new()
     {
         ["up"] = UpCommand.Create,
+        ["init"] = InitCommand.Create,
         ["node"] = NodeCommand.Create,
         ["kv"] = KvCommand.Create,
         ["lease"] = LeaseCommand.Create,

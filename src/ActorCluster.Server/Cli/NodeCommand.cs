@@ -31,7 +31,7 @@ internal static class NodeCommand
         });
     }
 
-    private static Config Settings(string file, string? data, string? join, IReadOnlyList<string> settings)
+    internal static Config Settings(string file, string? data, string? join, IReadOnlyList<string> settings)
     {
         var config = WithData(ConfigFile.Load(file), data);
         if (join is not null) config = Assign("actorcluster.join", $"[{string.Join(", ", join.Split(',', StringSplitOptions.TrimEntries).Select(ConfigFile.Quote))}]").WithFallback(config);

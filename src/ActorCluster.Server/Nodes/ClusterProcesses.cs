@@ -61,6 +61,7 @@ internal sealed class ClusterProcesses : IAsyncDisposable
         try
         {
             if (fresh) Forget(layout);
+            Offline.NewCluster.PermitIfEmpty(layout.DataDirectory);
         }
         catch
         {

@@ -17,6 +17,8 @@ internal sealed class NodeEnvironment(Func<string, string?> read)
 
     public static NodeEnvironment OfProcess { get; } = new(Environment.GetEnvironmentVariable);
 
+    public bool HasName => read(NameVariable) is { Length: > 0 };
+
     /// <exception cref="FormatException">Neither the option nor the variable gives a name.</exception>
     public NodeId NameOr(string? option) => new(option ?? (read(NameVariable) is { Length: > 0 } name
         ? name

@@ -43,7 +43,8 @@ internal static class NodeHost
         var name = settings.Name;
         try
         {
-            var node = ClusterNode.Start(config, name);
+            var first = new FirstStart { IsEmbedded = false, Cancellation = stop.Token };
+            var node = ClusterNode.Start(config, name, null, [], [], [], first: first);
             node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
             var links = new NodeLinks(node, settings);
             stop.Line += links.Take;
@@ -85,6 +86,10 @@ internal static class NodeHost
         {
             Log.Fatal("{Node} cannot listen: {Reason}", name, e.Message);
             return ExitCodes.Failed;
+        }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            return ExitCodes.Ok;
         }
         catch (SocketException e)
         {

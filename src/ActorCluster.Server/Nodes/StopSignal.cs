@@ -6,6 +6,7 @@ namespace ActorCluster.Server.Nodes;
 internal sealed class StopSignal : IDisposable
 {
     private readonly TaskCompletionSource _signalled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _cancellation = new();
     private readonly PosixSignalRegistration[] _registrations;
 
     /// <param name="onlyInput">The parent decides, by closing standard input. Of the signals only SIGTERM counts then.</param>
@@ -29,6 +30,8 @@ internal sealed class StopSignal : IDisposable
 
     public Task WhenSignalled => _signalled.Task;
 
+    public CancellationToken Token => _cancellation.Token;
+
     /// <summary>Whether the signal was Ctrl-C.</summary>
     public bool IsInterrupted { get; private set; }
 
@@ -40,7 +43,11 @@ internal sealed class StopSignal : IDisposable
         act?.Invoke();
     });
 
-    private void Stop() => _signalled.TrySetResult();
+    private void Stop()
+    {
+        _signalled.TrySetResult();
+        _cancellation.Cancel();
+    }
 
     private void Interrupt()
     {

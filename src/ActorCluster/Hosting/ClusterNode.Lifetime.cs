@@ -40,7 +40,7 @@ public sealed partial class ClusterNode
     /// <param name="sagas">Saga definitions written in C#. They must be the same at every node.</param>
     /// <exception cref="SettingsException">
     /// The settings are invalid, a saga file is not a valid definition, the data directory cannot be written or is in use, or a native
-    /// library cannot be loaded.
+    /// library cannot be loaded. A cluster of one also throws it if it has no data, unless its data directory is absolute and exists.
     /// </exception>
     /// <exception cref="IOException">The node is set to restore itself from its archive, and cannot.</exception>
     /// <exception cref="RemoteTransportException">Remoting cannot listen at its address.</exception>
@@ -66,7 +66,7 @@ public sealed partial class ClusterNode
     /// <param name="setups">Additional setups for the node's actor system.</param>
     /// <param name="values">The serializer with the application's JSON options.</param>
     /// <param name="platform">The disk, the network and the clock; by default those of this process.</param>
-    /// <param name="approve">See <see cref="AutomaticRestore.Approve"/>.</param>
+    /// <param name="first">What the host says about an empty folder.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
@@ -76,12 +76,14 @@ public sealed partial class ClusterNode
         IReadOnlyList<Setup> setups,
         ValueSerializer? values = null,
         NodePlatform? platform = null,
-        Action<IReadOnlyDictionary<string, string>>? approve = null)
+        FirstStart? first = null)
     {
         platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
         var features = FeatureList.Of(settings, sagas, projections, values ?? ValueSerializer.Default);
+        first ??= new();
+        settings = first.Decide(settings, config);
         var claim = platform.Disk.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
@@ -91,7 +93,7 @@ public sealed partial class ClusterNode
         {
             settings = DiskReserve.Fit(settings);
             Action<string> log = line => HostLoggerSetup.WriteEarly(setups, line);
-            new AutomaticRestore(settings, features.Operations, log) { Approve = approve }.Run();
+            new AutomaticRestore(settings, features.Operations, log) { Approve = first.Approve }.Run(first.Cancellation);
             var move = new JournalMove(settings, log);
             settings = settings with { Journal = move.Run() };
             setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];

@@ -40,6 +40,7 @@ internal sealed class HostedNode : IAsyncDisposable
     private static readonly TimeSpan ServesWithin = TimeSpan.FromSeconds(30);
 
     private readonly AsyncLocal<bool> _isValidating = new();
+    private readonly CancellationTokenSource _abort = new();
     private readonly IServiceProvider _services;
     private readonly ValueSerializer _values;
     private readonly Lazy<ClusterNode> _node;
@@ -52,7 +53,15 @@ internal sealed class HostedNode : IAsyncDisposable
         var name = options.Node ?? (options.Configuration ?? host)?[$"{HostSettings.Section}:{HostSettings.NodeKey}"];
         var (given, overrides) = (options.Settings(host), services.GetService<NodeOverrides>());
         (var settings, NodeId node) = HostSettings.Complete(overrides?.Settings(given) ?? given, name);
-        settings = HostSettings.AnchorData(settings, node, services.GetService<IHostEnvironment>()?.ContentRootPath);
+        var environment = services.GetService<IHostEnvironment>();
+        var first = new FirstStart
+        {
+            IsDevelopment = environment?.IsDevelopment() == true,
+            WasRelative = FirstStart.IsRelative(settings),
+            Cancellation = _abort.Token,
+        };
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_abort.Cancel);
+        settings = HostSettings.AnchorData(settings, node, environment?.ContentRootPath);
         options.Json ??= overrides?.Json;
         options.ServesClients &= overrides is null && HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
@@ -70,8 +79,8 @@ internal sealed class HostedNode : IAsyncDisposable
         _mustValidateOptions = takesOver;
         _node = new(() =>
         {
-            var approve = takesOver ? ValidateWork() : null;
-            return Start(node, () => ClusterNode.Start(settings, node, null, sagas, projections, setups, _values, platform, approve));
+            first = first with { Approve = takesOver ? ValidateWork() : null };
+            return Start(node, () => ClusterNode.Start(settings, node, null, sagas, projections, setups, _values, platform, first));
         });
         _ = takesOver ? null : Node;
     }
@@ -111,10 +120,19 @@ internal sealed class HostedNode : IAsyncDisposable
         return new(calls with { Values = _values, FollowsScope = true });
     }
 
+    /// <summary>As <see cref="Node"/>. A node that replaces another gives up at a cancellation, unless it has taken over.</summary>
+    public ClusterNode Start(CancellationToken cancellation)
+    {
+        using (cancellation.Register(_abort.Cancel))
+        {
+            return Node;
+        }
+    }
+
     /// <summary>Starts the node, and gives a cluster of one the time to serve. If it fails instead, its host is stopped.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        if (Node.Settings.Members.Count == 1)
+        if (Start(cancellation).Settings.Members.Count == 1)
         {
             await Node.WhenServing.WaitAsync(ServesWithin, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

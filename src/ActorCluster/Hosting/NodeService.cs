@@ -58,7 +58,7 @@ internal sealed partial class NodeService(
     }
 
     /// <summary>A node that replaces another starts here, when the host has made all its hosted services.</summary>
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.FromResult(hosted.Node);
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.FromResult(hosted.Start(cancellationToken));
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

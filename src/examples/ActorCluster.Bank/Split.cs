@@ -23,6 +23,8 @@ internal sealed class Split : IDisposable
         var folder = Directory.CreateTempSubdirectory("actorcluster-bank-").FullName;
         try
         {
+            // An operator would run "actorcluster init" once, which writes this file. A real application must never do that at its start.
+            await File.WriteAllBytesAsync(Path.Combine(folder, "new-cluster"), []);
             using var split = new Split();
             var ports = Ports.Free();
             split._branches.AddRange(Enumerable.Range(0, Ports.Branches).Select(number => split.Start(number, folder, ports)));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using ActorCluster.MultiNode.Tests.Harness;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using ActorCluster.TestSupport;
 using Xunit;
@@ -95,6 +96,7 @@ internal sealed class TemplateInstance(ChildProgram program, string url, string 
     private static async Task<TemplateInstance> StartAsync(
         string build, string folder, string bank, string endpoints, IEnumerable<string> settings)
     {
+        NewCluster.PermitIfEmpty(Path.Combine(folder, "node-data"));
         var url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
         string[] arguments = [build, "--urls", url, $"--Bank={bank}", "--Logging:LogLevel:Microsoft.AspNetCore=Error",
             "--Logging:LogLevel:Microsoft.DurableTask=Error", "--Logging:LogLevel:Microsoft.EntityFrameworkCore=Error", .. settings];

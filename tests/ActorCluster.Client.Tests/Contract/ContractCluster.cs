@@ -38,7 +38,7 @@ public sealed class ContractCluster : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorCluster(options => options.AddSaga(order).AddProjection<Sales>().Hocon = $$"""
             actorcluster {
-              data-directory = {{HoconWriter.Quote(Path.Combine(_folder, "data"))}}
+              data-directory = {{HoconWriter.Quote(Directory.CreateDirectory(Path.Combine(_folder, "data")).FullName)}}
               members.n1 { client = "127.0.0.1:{{ports[0]}}", http = "127.0.0.1:{{ports[1]}}", remoting = "127.0.0.1:{{ports[2]}}" }
               tls.clients.cert-file = {{HoconWriter.Quote($"{_folder}/node.pem")}}
               tls.clients.key-file = {{HoconWriter.Quote($"{_folder}/node.key")}}

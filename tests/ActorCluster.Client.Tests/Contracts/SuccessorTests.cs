@@ -29,6 +29,7 @@ public sealed class SuccessorTests : IDisposable
     public SuccessorTests()
     {
         _archive = _folder.CreateSubdirectory("archive");
+        File.WriteAllBytes(Path.Combine(_archive.FullName, "new-cluster"), []);
         _builds = new(services => services.AddActorCluster(node => node.Hocon = $$"""
             actorcluster {
               data-directory = {{HoconWriter.Quote(Path.Combine(_folder.FullName, $"{Guid.NewGuid():N}"))}}
@@ -122,7 +123,7 @@ public sealed class SuccessorTests : IDisposable
     {
         using var store = ObjectStore.Open(_archive.FullName, keyFile: null);
         var stalling = new StallingStore(store);
-        var request = new HandoverRequest(stalling, cluster: "", TimeSpan.FromSeconds(1), Assert.Fail);
+        var request = new HandoverRequest(stalling, cluster: "", TimeSpan.FromSeconds(1), Assert.Fail, default);
 
         Assert.Equal(SuccessorStatus.Taken, await request.WaitAsync());
         await Eventually.HoldsAsync("the first request is given up", () => stalling.First!.IsCanceled);

@@ -13,6 +13,7 @@ internal sealed class BootstrapRun
     private readonly Node[] nodes;
     private readonly List<(int To, BootstrapMessage Message)> wire = [];
     private readonly bool losesData;
+    private readonly int creators;
     private int lost;
     private int drawn;
 
@@ -22,6 +23,7 @@ internal sealed class BootstrapRun
         losesData = rng.Between(0, 1) == 0;
         names = [.. Enumerable.Range(1, rng.Between(0, 1) == 0 ? 3 : 5).Select(number => new NodeId($"n{number}"))];
         nodes = [.. names.Select(_ => new Node())];
+        creators = rng.Between(1, nodes.Length);
     }
 
     /// <summary>The cluster that each has founded or joined; null where it has none.</summary>
@@ -95,6 +97,7 @@ internal sealed class BootstrapRun
         node.ClusterBootstrap ??= new ClusterBootstrap("c", MemberInfo.Founder(names[at]) with { DataId = node.Data }, names)
         {
             Backup = node.Backup,
+            MayCreate = at < creators,
         };
         for (var to = 0; to < nodes.Length; to++)
         {

@@ -115,7 +115,10 @@ public sealed class BootstrapSpecs
     }
 
     private static ClusterBootstrap Founder(string name, ulong data, params string[] founders) => new(
-        "c", MemberInfo.Founder(new NodeId(name)) with { Remoting = $"{name}:1", DataId = new Guid((int)data, 0, 0, new byte[8]) }, [.. founders.Select(one => new NodeId(one))]);
+        "c", MemberInfo.Founder(new NodeId(name)) with { Remoting = $"{name}:1", DataId = new Guid((int)data, 0, 0, new byte[8]) }, [.. founders.Select(one => new NodeId(one))])
+    {
+        MayCreate = true,
+    };
 
     /// <summary>The second has been met by the first, and has not heard of it.</summary>
     private static (ClusterBootstrap Late, BootstrapMessage.Founded Answer) Founded(ClusterBootstrap first, ClusterBootstrap late)

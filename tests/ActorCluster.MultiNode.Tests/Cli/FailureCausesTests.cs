@@ -1,5 +1,6 @@
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Client;
 using Microsoft.AspNetCore.Http;
@@ -61,6 +62,7 @@ public sealed class FailureCausesTests
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
         var members = $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}";
         var config = HoconFile.Parse($"{members}actorcluster.data-directory = {ConfigFile.Quote(folder)}");
+        NewCluster.PermitIfEmpty(folder);
         var first = ClusterNode.Start(config, new("n1"));
         await using var listener = await ClientListener.StartAsync(first);
         await Eventually.HoldsAsync("n1 warns", () => first.Replica.Status().Warnings.Any(IsAboutFounding));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
@@ -67,6 +68,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     public void Start(string? join = null)
     {
         if (IsRunning) throw new InvalidOperationException($"{Name} runs already");
+        if (join is null && process is null)
+        {
+            NewCluster.PermitIfEmpty(DataDirectory);
+        }
+
         process?.Dispose();
         var start = OwnProcess.Command("node", "--config", SettingsFile, "--name", Name, "--data", DataDirectory, "--stop-with-input");
         if (Program is not null)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -46,6 +47,11 @@ internal sealed class MemberProcess : IAsyncDisposable
     /// <param name="variables">Of its environment.</param>
     public void Start(string? join, params (string Name, string Value)[] variables)
     {
+        if (join is null && process is null)
+        {
+            NewCluster.PermitIfEmpty(Folder);
+        }
+
         string[] joining = join is null ? [] : ["--join", join];
         var start = OwnProcess.Command(["node", "--config", file, "--name", Name, "--data", Folder, "--stop-with-input", .. joining]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;

@@ -5,6 +5,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using Akka.Actor;
 using Akka.Cluster;
@@ -47,6 +48,11 @@ public abstract class MembersSpec(string settings = "") : MultiProcessSpec
     protected async Task ChoosePortsAsync()
     {
         var own = Role == Members[0] ? ClusterLayout.OnFreePorts(Members.Count, Folder, null).Settings : "";
+        if (Role == Members[0])
+        {
+            NewCluster.PermitIfEmpty(Path.Combine(Folder, "data"));
+        }
+
         _members = (await ExchangeAsync("ports chosen", own))[Members[0]];
     }
 

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Hosting;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -43,6 +44,11 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
     public async Task StartAsync(string more = "", TimeProvider? time = null)
     {
         var config = HoconFile.Parse($"{settings}\n{more}\nactorcluster.data-directory = {ConfigFile.Quote(_folder)}");
+        if (Node is null)
+        {
+            NewCluster.PermitIfEmpty(_folder);
+        }
+
         TimeSetup[] setups = time is null ? [] : [new(time)];
         Node = ClusterNode.Start(config, new NodeId(name), null, [], [], setups, null, FillableDisk.NewPlatform());
         _listener = await ClientListener.StartAsync(Node);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
@@ -102,6 +103,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, $"{_member}actorcluster.sagas {{ max-attempts = 1, step-timeout = 5m }}");
+        NewCluster.PermitIfEmpty(_folder);
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
         var start = ForeignProgram.Command("prlimit", [$"--nofile={limit}", node.FileName, .. node.ArgumentList]);
         start.RedirectStandardOutput = true;

@@ -7,6 +7,7 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Hocon;
 using ActorCluster.Kafka.Protocol;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Xunit;
@@ -147,6 +148,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, $"{_member}actorcluster.requests.timeout = 60s");
+        NewCluster.PermitIfEmpty(_folder);
         var start = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
         start.Environment["DOTNET_GCHeapHardLimit"] = $"{384 << 20:x}";
         start.RedirectStandardOutput = true;

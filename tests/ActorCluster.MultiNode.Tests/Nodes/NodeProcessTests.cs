@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
@@ -32,6 +33,7 @@ public sealed class NodeProcessTests : IDisposable
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
+        NewCluster.PermitIfEmpty(_folder);
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
 
         // Under nohup the node would inherit that the signal is ignored.
@@ -61,6 +63,7 @@ public sealed class NodeProcessTests : IDisposable
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
+        NewCluster.PermitIfEmpty(_folder);
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
         var start = OperatingSystem.IsLinux()
             ? ForeignProgram.Command("env", ["--default-signal=QUIT", node.FileName, .. node.ArgumentList])

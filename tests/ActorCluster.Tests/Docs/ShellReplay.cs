@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using ActorCluster.Offline;
 using Xunit;
 using Xunit.Sdk;
 
@@ -38,6 +39,11 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
         await using var program = new ShownProgram(sources.Values, libraries);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = LocalCluster.Patience };
         var replay = new ShellReplay(program, http);
+        if (page.Text.Contains("-- init --data", StringComparison.Ordinal))
+        {
+            NewCluster.PermitIfEmpty(Path.Combine(program.Folder, "data"));
+        }
+
         foreach (var file in files["hocon"])
         {
             await File.WriteAllTextAsync(Path.Combine(program.Folder, file.Tag), replay.OnFreePorts(file.Code));

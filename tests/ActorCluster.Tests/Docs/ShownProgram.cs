@@ -41,9 +41,10 @@ internal sealed class ShownProgram : IAsyncDisposable
         Folder = Directory.CreateTempSubdirectory("actorcluster-page-").FullName;
     }
 
-    /// <summary>Arguments that keep a node without settings away from the default ports.</summary>
+    /// <summary>The environment of <c>dotnet run</c>, and arguments that keep a node without settings off the default ports.</summary>
     public static IEnumerable<string> OneNodeOnFreePorts =>
-        new[] { "Client", "Http", "Remoting" }.Select(address => $"--ActorCluster:Members:n1:{address}=127.0.0.1:0");
+        new[] { "Client", "Http", "Remoting" }.Select(address => $"--ActorCluster:Members:n1:{address}=127.0.0.1:0")
+            .Append("--environment=Development");
 
     public string Folder { get; }
 

@@ -5,6 +5,7 @@ using ActorCluster.Hocon;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Offline;
 using Akka.Configuration;
 using Google.Protobuf;
 using Xunit;
@@ -23,6 +24,7 @@ public sealed class ClusterSpec : IAsyncLifetime
 
     public ClusterSpec()
     {
+        NewCluster.PermitIfEmpty(_folder);
         var ports = LocalCluster.FreePorts(9);
         var members = Names.Select((name, i) =>
             $"{name} {{ client = \"127.0.0.1:{ports[i]}\", http = \"127.0.0.1:{ports[i + 3]}\", remoting = \"127.0.0.1:{ports[i + 6]}\" }}");

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Tests.Architecture;
+using ActorCluster.Offline;
 
 namespace ActorCluster.Tests.Packages;
 
@@ -22,6 +23,7 @@ internal sealed class WineNode(string program) : IAsyncDisposable
             actorcluster.snapshot.entries = 3
             actorcluster.requests.timeout = 60s
             """);
+        NewCluster.PermitIfEmpty(Path.Combine(_folder, "dätä 1"));
         string[] arguments = [.. Command, "node", "--config", "node.conf", "--name", "n1", "--data", "dätä 1"];
         _node = await BackgroundProgram.StartAsync(" serves clients at ", _folder, ForeignProgram.PathOf("env"), arguments);
     }

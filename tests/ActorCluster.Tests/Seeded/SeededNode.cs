@@ -32,7 +32,7 @@ internal sealed class SeededNode
     public SeededNode(SeededLoop loop, SeededNetwork network, Config deployment, NodeId name, Func<KnownCluster> lookup)
     {
         (_loop, _network, Name, Lookup) = (loop, network, name, lookup);
-        _settings = NodeSettings.Read(deployment, name);
+        _settings = NodeSettings.Read(deployment, name) with { CreatesCluster = true };
         MemberId = Info.Id;
         Disk = new SeededDisk(name.Name);
         Snapshots = new SeededFolder(name.Name);

@@ -89,8 +89,14 @@ internal sealed class ClusterBootstrap(string cluster, MemberInfo self, IReadOnl
     /// <summary>The initial members from which no matching greeting has arrived.</summary>
     public IReadOnlyList<NodeId> Missing => [.. founders.Where(founder => !_greeted.ContainsKey(founder)).Order()];
 
-    /// <summary>Completes the bootstrap at once if no initial member is missing.</summary>
-    public BootstrapOutcome Begin() => Missing.Count == 0 ? Complete() : BootstrapOutcome.Waiting.Instance;
+    /// <summary>
+    /// Whether this member may write the initial configuration. Otherwise it only takes that from another member, so members that have all
+    /// lost their data create no cluster.
+    /// </summary>
+    public bool MayCreate { get; set; }
+
+    /// <summary>Completes the bootstrap at once if this member may, and no initial member is missing.</summary>
+    public BootstrapOutcome Begin() => MayCreate && Missing.Count == 0 ? Complete() : BootstrapOutcome.Waiting.Instance;
 
     /// <summary>Handles a message from another member.</summary>
     public BootstrapOutcome Hear(BootstrapMessage message) => message switch

@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Backups;
@@ -7,6 +8,12 @@ internal sealed class BackupsFeature : Feature
 {
     public override void Start(Replica replica)
     {
+        if (replica.IsDefault)
+        {
+            var permit = CreationPermit.Of(replica.Settings);
+            replica.Background.Add(BackgroundTask.Once("the end of the cluster's creation", TaskRole.ServingReplica, permit.End));
+        }
+
         if (replica.IsDefault && new RestoredEvents(BackupRestore.PathOf(replica.Settings)) is { Exist: true } restored)
         {
             replica.Background.Add(restored.Declaration);

@@ -19,6 +19,7 @@ internal sealed class StoppedJournal
         ClusterId = promises.ClusterId;
         Members = promises.Members;
         Last = promises.Last;
+        IsBlank = ClusterId == 0 && Last == EntryId.Zero && promises.Known.Members.Count == 0;
     }
 
     private StoppedJournal() => Members = Configuration.None;
@@ -33,6 +34,9 @@ internal sealed class StoppedJournal
 
     /// <summary>The last entry of the log. Of two members' journals, the one with the later entry is more up to date.</summary>
     public EntryId Last { get; }
+
+    /// <summary>Whether the journal is intact, and its node has neither created nor joined a cluster.</summary>
+    public bool IsBlank { get; }
 
     /// <summary>Reads the journal in a node's folder.</summary>
     /// <param name="nodeFolder">The node's own folder in the data directory.</param>

@@ -28,6 +28,9 @@ public sealed record NodeSettings
     /// <summary>This node's own folder, absolute.</summary>
     internal string DataDirectory { get; init; } = null!;
 
+    /// <summary>Whether the node may create its cluster without an operator's step. No file can set this.</summary>
+    internal bool CreatesCluster { get; init; }
+
     internal JournalSettings Journal { get; init; } = null!;
 
     internal RaftSettings Raft { get; init; } = null!;

@@ -22,7 +22,8 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             .Select(each => $"{each.Key} has {(each.Value.Length == 0 ? "no backup" : $"the backup with checksum {each.Value}")}");
         return $"No cluster is founded until all members begin with the same data: {string.Join(", ", founders)}. "
             + "If this is a new cluster, stop all nodes. Where the right backup is missing, move the data directory aside and run: "
-            + $"actorcluster snapshot restore FILE --data DIRECTORY. For an empty cluster, remove {BackupFile.RestoreName} and restart";
+            + $"actorcluster snapshot restore FILE --data DIRECTORY. For an empty cluster, remove {BackupFile.RestoreName}, "
+            + "restart, and run 'actorcluster init'";
     }
 
     /// <summary>Null if the data directory has no backup.</summary>

@@ -106,6 +106,7 @@ internal static class RestoreFolder
         }
 
         DiskNames.Delete(backupPath + BackupFile.PartSuffix);
+        DiskNames.Delete(backupPath + CreationPermit.UsedSuffix);
     }
 
     /// <summary>Members can share a data directory. Only one links a file, or a single bad sector would damage all their copies.</summary>

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Settings;
 
@@ -47,10 +48,17 @@ internal static class DataErrorMessages
         + "If a majority has lost its data, acknowledged writes may be lost too, so the cluster does not go on by itself: "
         + "run 'actorcluster snapshot salvage' on a member that has data, and restore that backup";
 
-    /// <summary>The message for empty members that would found a new cluster in place of one that has written backups.</summary>
-    public static string OnlyBackupsLeft(BackupSettings backups) =>
-        $"All members have empty folders, but {backups.Folder} has backups of an earlier cluster. "
-        + "Restore one of them. To found an empty cluster instead, move them away";
+    /// <summary>The message for an empty node that may not create a cluster, and has found none.</summary>
+    public static string NoData(NodeSettings settings, IReadOnlyList<NodeId> silent)
+    {
+        var directory = Path.GetDirectoryName(settings.DataDirectory)!;
+        var create = CreationPermit.Of(settings).HasUsedBackup
+            ? $"The backup in {directory} was restored before, and lacks all later writes: to use one again, restore it into a new folder"
+            : $"If it is lost, restore a backup. To create a new, empty cluster, run: actorcluster init --data {directory}";
+        var others = silent.Count == 0 ? "" : $" If {string.Join(" or ", silent)} has the data, start that node.";
+        return $"{settings.Name} has no data in {settings.DataDirectory}, and does not serve. "
+            + $"If the data is elsewhere, mount its disk or correct the path, and restart the node.{others} {create}";
+    }
 
     private static string Repair(NodeSettings settings) =>
         $"actorcluster member repair {settings.Name} --config FILE (and --data, if its node is started with that)";

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using Xunit;
 
@@ -18,6 +19,7 @@ public sealed class ArchiveStopTests : ArchiveTestBase
     {
         var member = ServedNode.Member("n1");
         await File.WriteAllTextAsync(PathOf("node.conf"), $"{member}actorcluster.archive.location = {HoconWriter.Quote(Location)}");
+        NewCluster.PermitIfEmpty(PathOf("d"));
         var start = OwnProcess.Command("node", "--config", PathOf("node.conf"), "--name", "n1", "--data", PathOf("d"), "--stop-with-input");
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;

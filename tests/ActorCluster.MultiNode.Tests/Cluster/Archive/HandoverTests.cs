@@ -8,6 +8,7 @@ using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.ObjectStores;
+using ActorCluster.Offline;
 using ActorCluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -138,7 +139,7 @@ public sealed class HandoverTests : ArchiveTestBase
         var node = old.Nodes[0].Node;
         await OrderAsync(old, "before");
         using var store = ObjectStore.Open(Location, keyFile: null);
-        var request = new HandoverRequest(store, IdOf(old), TimeSpan.FromSeconds(8), Assert.Fail);
+        var request = new HandoverRequest(store, IdOf(old), TimeSpan.FromSeconds(8), Assert.Fail, default);
         Assert.Equal(SuccessorStatus.Restoring, await request.WaitAsync());
 
         await request.RenewDuringAsync(async _ =>
@@ -155,6 +156,27 @@ public sealed class HandoverTests : ArchiveTestBase
         Assert.False(node.Replica.Background.HoldsWork);
         Assert.Contains("serves on", (await Assert.ThrowsAsync<IOException>(request.TakeAsync)).Message);
         Assert.Equal("after", await LastAsync(await StartNextAsync()));
+    }
+
+    [Fact]
+    public async Task A_successor_that_is_stopped_during_its_handover_leaves_production_running()
+    {
+        var old = await StartFirstAsync();
+        await OrderAsync(old, "before");
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddActorCluster(options => options.Hocon =
+            $"{NewSettings()}\nactorcluster.data-directory = {HoconWriter.Quote(PathOf("host"))}");
+        using var host = builder.Build();
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        var fence = old.Nodes[0].Node.Replica.Node.Fence;
+
+        var starting = Task.Run(() => host.StartAsync());
+        Assert.True(SpinWait.SpinUntil(() => fence.IsHeld, ServedNode.Patience));
+        lifetime.StopApplication();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
+        await OrderAsync(old, "after");
+        Assert.Null(await old.Nodes[0].Node.Readiness.ProblemAsync(default));
     }
 
     [Fact]
@@ -180,6 +202,7 @@ public sealed class HandoverTests : ArchiveTestBase
     public async Task An_application_stays_up_after_its_handover_and_is_unhealthy()
     {
         Directory.CreateDirectory(Location);
+        NewCluster.PermitIfEmpty(PathOf("host"));
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var log = new RecordedLog();
         builder.Logging.AddProvider(log);

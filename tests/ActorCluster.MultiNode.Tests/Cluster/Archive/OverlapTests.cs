@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using Xunit;
 using Xunit.Abstractions;
@@ -129,6 +130,11 @@ public sealed class OverlapTests(ITestOutputHelper output) : IAsyncLifetime
               handover-timeout = 10s
             }
             """);
+        if (_instances.Count == 0)
+        {
+            NewCluster.PermitIfEmpty(data);
+        }
+
         var addresses = HoconFile.Parse(member).GetConfig("actorcluster.members.n1");
         var program = new ChildProgram(OwnProcess.Command("node", "--config", $"{data}.conf", "--name", "n1", "--data", data));
         _instances.Add(new(program, addresses.GetString("client"), addresses.GetString("http")));

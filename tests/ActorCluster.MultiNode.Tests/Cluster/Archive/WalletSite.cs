@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Archive;
@@ -23,6 +24,7 @@ internal sealed class WalletSite : IAsyncDisposable
     public WalletSite(string folder, int nodes, string[] settings)
     {
         _folder = Directory.CreateDirectory(folder).FullName;
+        NewCluster.PermitIfEmpty(folder);
         _settings = [$"DataDirectory={folder}", .. settings];
         List<string> endpoints = [];
         foreach (var name in Enumerable.Range(1, nodes).Select(number => $"n{number}"))

@@ -67,28 +67,6 @@ public sealed class EmptyFolderTests : IAsyncLifetime
         Assert.Contains("knows no member n2", text);
     }
 
-    [Fact]
-    public async Task Empty_members_found_no_cluster_beside_the_backups_of_an_earlier_one()
-    {
-        var backups = Directory.CreateTempSubdirectory("actorcluster-backups-");
-        try
-        {
-            await StartAsync($"{Joins}actorcluster.backups.folder = {ConfigFile.Quote(backups.FullName)}", "n1");
-            var node = _nodes[0];
-            await Eventually.HoldsAsync("there is a backup", () => backups.GetFiles("*.manifest", SearchOption.AllDirectories).Length > 0);
-
-            await RestartEmptyAsync(node);
-            await node.Node.WhenTerminated.WaitAsync(ServedNode.Patience);
-
-            Assert.Equal((NodeFailureKind.Refused, false), (node.Node.Failed?.Kind, node.Node.Failed?.AsksToJoin));
-            Assert.Contains("has backups of an earlier cluster", node.Node.Failed!.What);
-        }
-        finally
-        {
-            backups.Delete(recursive: true);
-        }
-    }
-
     [Theory]
     [InlineData("repair.automatic = off")]
     [InlineData("journal { database = postgresql, connection-string = x }")]

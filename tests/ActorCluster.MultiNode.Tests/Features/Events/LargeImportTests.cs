@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
+using ActorCluster.Offline;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Xunit;
@@ -83,6 +84,7 @@ public sealed class LargeImportTests(ITestOutputHelper output) : IDisposable
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, $"{_member}actorcluster.requests.timeout = 60s");
+        NewCluster.PermitIfEmpty(_folder);
         var node = new ChildProgram(Command("node", "--config", file, "--name", "n1", "--data", _folder));
         try
         {

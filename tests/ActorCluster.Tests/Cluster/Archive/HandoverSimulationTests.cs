@@ -32,7 +32,7 @@ public sealed class HandoverSimulationTests(ITestOutputHelper output)
             new HashSet<string>
             {
                 "Restoring Taken", "Stopped Taken", "Requested Taken", "Uploading Taken", "Taken Taken",
-                "Released Serving", "Restoring Serving", "Uploading Serving", "Stopped Serving",
+                "Released Serving", "Restoring Serving", "Uploading Serving", "Stopped Serving", "Requested Serving",
             },
             transitions);
     }

@@ -127,6 +127,13 @@ internal sealed class SimulatedInstance(SimulatedService service, string id) : I
             return;
         }
 
+        if (!_successor.HasTaken && service.CancelsStart())
+        {
+            await _successor.WithdrawAsync(default);
+            Crash();
+            return;
+        }
+
         _status = await _successor.StepAsync(default);
         if (_status == SuccessorStatus.Outdated)
         {

@@ -72,6 +72,8 @@ internal sealed class SimulatedService
         Assert.Equal([last], Live.Where(each => each.TakesWrites));
     }
 
+    public bool CancelsStart() => Bucket.IsFaulty && Random.Next(25) == 0;
+
     private SimulatedInstance Start()
     {
         _instances.Add(new(this, $"c{_instances.Count}"));

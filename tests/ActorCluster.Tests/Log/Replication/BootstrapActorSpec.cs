@@ -117,6 +117,28 @@ public sealed class BootstrapActorSpec : FolderTestKit
     }
 
     [Fact]
+    public void Empty_members_create_no_cluster_until_an_operator_permits_it()
+    {
+        var founding = Start(Given.Settings(N1, N2, N3) with { DataDirectory = Path.Combine(Folder, "n1") }, mayCreate: false);
+        founding.Tell(GreetingOf(N2), _n2);
+        founding.Tell(GreetingOf(N3), _n3);
+        _n3.ExpectMsg<FounderMessage>();
+
+        EventFilter.Warning(contains: $"run: actorcluster init --data {Folder}").ExpectOne(() =>
+        {
+            for (var greetings = 0; greetings < 10; greetings++)
+            {
+                _time.Advance(TimeSpan.FromMilliseconds(200));
+            }
+        });
+        Assert.False(_journal.HasMessages);
+
+        new CreationPermit(Folder).Grant();
+        _time.Advance(TimeSpan.FromMilliseconds(200));
+        _journal.ExpectMsg<JournalBegun>();
+    }
+
+    [Fact]
     public void While_it_waits_it_says_for_whom()
     {
         var founding = Start(Given.Settings(N1, N2, N3));
@@ -211,8 +233,9 @@ public sealed class BootstrapActorSpec : FolderTestKit
         await BackupWriter.WriteAsync(replica, bytes => File.AppendAllBytesAsync(Path.Combine(Folder, BackupFile.RestoreName), bytes));
     }
 
-    private IActorRef Start(NodeSettings settings)
+    private IActorRef Start(NodeSettings settings, bool mayCreate = true)
     {
+        settings = settings with { CreatesCluster = mayCreate };
         var parts = new BootstrapParts(settings, _fault, (address, _) => address.Port == 3001 ? _n2.Ref : _n3.Ref, LookUpAsync, CancellationToken.None);
         var member = _member.Ref;
         return _journal.ChildActorOf(Props.Create(() => new BootstrapActor(parts, Data, member)));

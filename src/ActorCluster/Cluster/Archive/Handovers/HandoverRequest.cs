@@ -11,17 +11,20 @@ internal sealed class HandoverRequest
     private readonly HandoverLog _log;
     private readonly Successor _successor;
     private readonly Action<string> _warn;
+    private readonly CancellationToken _abort;
 
     /// <param name="store">The archive.</param>
     /// <param name="cluster">The predecessor's ID; empty without one.</param>
     /// <param name="timeout">This instance's timeout.</param>
     /// <param name="warn">Takes lines for the operator.</param>
-    public HandoverRequest(IObjectStore store, string cluster, TimeSpan timeout, Action<string> warn)
+    /// <param name="abort">Ends the request with an <see cref="OperationCanceledException"/>, unless this instance has taken over.</param>
+    public HandoverRequest(IObjectStore store, string cluster, TimeSpan timeout, Action<string> warn, CancellationToken abort)
     {
         var resending = new ResendingStore(store, timeout, TimeProvider.System);
         _log = new(resending, cluster, timeout, TimeProvider.System);
         _successor = new(_log, Id, cluster, () => Production.ReadAsync(resending, default));
         _warn = warn;
+        _abort = abort;
     }
 
     public string Id { get; } = $"{Guid.NewGuid():N}";
@@ -39,11 +42,11 @@ internal sealed class HandoverRequest
     /// <summary>Asks, and waits for as long as the predecessor or another successor shows that it is alive.</summary>
     public async Task<SuccessorStatus> WaitAsync()
     {
-        var status = await _successor.StepAsync(default);
+        var status = await StepAsync();
         while (status == SuccessorStatus.Waiting)
         {
             await Task.Delay(PollPause);
-            status = await _successor.StepAsync(default);
+            status = await StepAsync();
         }
 
         if (_successor.HasTimedOut)
@@ -63,12 +66,12 @@ internal sealed class HandoverRequest
         try
         {
             // A step renews only when that is due, so it must come more often.
-            while (await Task.WhenAny(working, Task.Delay(_log.Interval / 4)) != working)
+            while (await Task.WhenAny(working, Task.Delay(_log.Interval / 4, _successor.HasTaken ? default : _abort)) != working)
             {
-                await _successor.StepAsync(default);
+                await StepAsync();
             }
         }
-        catch (IOException)
+        catch (Exception cause) when (cause is IOException or OperationCanceledException)
         {
             await stop.CancelAsync();
             await Task.WhenAny(working);
@@ -82,9 +85,22 @@ internal sealed class HandoverRequest
     public async Task TakeAsync()
     {
         _successor.NoteRestored();
-        if (await _successor.StepAsync(default) != SuccessorStatus.Taken)
+        if (await StepAsync() != SuccessorStatus.Taken)
         {
             throw new IOException("the archive has not recorded the takeover");
         }
+    }
+
+    /// <summary>A step is never interrupted, because its write could still arrive.</summary>
+    private async Task<SuccessorStatus> StepAsync()
+    {
+        if (_abort.IsCancellationRequested && !_successor.HasTaken)
+        {
+            await _successor.WithdrawAsync(default);
+            _warn("The start is canceled before the takeover. The former instance serves on.");
+            _abort.ThrowIfCancellationRequested();
+        }
+
+        return await _successor.StepAsync(default);
     }
 }

@@ -66,7 +66,8 @@ internal readonly record struct SuccessorState(string Id, bool HasAsked, bool Ha
 /// successor             Requested                       Restoring  Taken
 /// </code>
 /// An instance repeats its step while it works. If the predecessor is silent, the successor writes Taken. If the successor is silent before
-/// Taken, the predecessor writes Serving. Any other successor waits until the first one is production or silent. Invariants:
+/// Taken, the predecessor writes Serving, and so does a successor whose start is canceled. Any other successor waits until the first one
+/// is production or silent. Invariants:
 /// <list type="number">
 /// <item>A successor has every acknowledged write, unless it has written Taken after a silence.</item>
 /// <item>After Released or Stopped, the predecessor takes a write only after a later Serving.</item>
@@ -112,6 +113,14 @@ internal static class HandoverRule
         HandoverStage.Released => HandoverStage.Restoring,
         HandoverStage.Restoring => seen.HasExpired ? HandoverStage.Restoring : null,
         _ => seen.HasExpired ? HandoverStage.Taken : null,
+    };
+
+    /// <summary>Whether a successor that gives up may write Serving. It leaves the restore of another successor alone.</summary>
+    public static bool MayWithdraw(HandoverView seen, SuccessorState own) => seen.Stage switch
+    {
+        HandoverStage.Requested or HandoverStage.Uploading or HandoverStage.Released => own.HasAsked,
+        HandoverStage.Restoring => seen.Successor == own.Id,
+        _ => false,
     };
 
     /// <summary>A successor asks only once, because each request stops the predecessor's writes.</summary>

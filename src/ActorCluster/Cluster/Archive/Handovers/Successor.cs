@@ -28,6 +28,19 @@ internal sealed class Successor(HandoverLog log, string id, string cluster, Func
     /// <summary>Whether it has taken over from a silent instance, whose last writes may be lost.</summary>
     public bool HasTimedOut { get; private set; }
 
+    /// <summary>Whether the predecessor can no longer resume because of this instance.</summary>
+    public bool HasTaken => _state.HasBegun && log.View.Stage == HandoverStage.Taken;
+
+    /// <summary>Lets the predecessor resume without waiting for its timeout. No step may follow.</summary>
+    public async Task WithdrawAsync(CancellationToken cancellation)
+    {
+        await log.ReadAsync(cancellation);
+        while (HandoverRule.MayWithdraw(log.View, _state))
+        {
+            await log.AppendAsync(HandoverStage.Serving, "", cancellation);
+        }
+    }
+
     /// <summary>Makes the next step take over.</summary>
     public void NoteRestored() => _state = _state with { IsRestored = true };
 

@@ -3,6 +3,7 @@ using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Restoring;
 using ActorCluster.Backups;
 using ActorCluster.ObjectStores;
+using ActorCluster.Offline;
 using ActorCluster.Settings;
 using ActorCluster.Store;
 
@@ -24,18 +25,18 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
 
     /// <summary>Whether a start with these settings would ask another instance to hand over.</summary>
     public static bool IsDue(NodeSettings settings) =>
-        settings.Archive is { RestoresWhenEmpty: true } && !HasData(settings) && !HasOperatorsBackup(BackupRestore.PathOf(settings));
+        settings.Archive is { RestoresWhenEmpty: true } && !HasData(settings) && !HasOperatorsBackup(settings);
 
-    private static bool HasData(NodeSettings settings) => HasFiles(DataDirectory.JournalFolder(settings.DataDirectory))
-        || HasFiles(DataDirectory.SnapshotsFolder(settings))
-        || DiskPath.Exists(DataDirectory.JournalFile(settings.DataDirectory));
+    private static bool HasData(NodeSettings settings) => NewCluster.HasData(settings.DataDirectory);
 
     /// <summary>An operator's restore can be a drill, which must not end production.</summary>
-    private static bool HasOperatorsBackup(string path) =>
-        (DiskPath.Exists(path) || DiskPath.Exists(path + BackupFile.PartSuffix)) && Takeover.Find(path) is not { IsAutomatic: true };
+    private static bool HasOperatorsBackup(NodeSettings settings) =>
+        BackupRestore.PathOf(settings) is var path && (DiskPath.Exists(path) || DiskPath.Exists(path + BackupFile.PartSuffix))
+        && Takeover.Find(path) is not { IsAutomatic: true } && !CreationPermit.Of(settings).HasUsedBackup;
 
     /// <exception cref="IOException">The store cannot be reached, or its production cannot be restored.</exception>
-    public void Run()
+    /// <exception cref="OperationCanceledException">The start was canceled before the takeover, and the predecessor serves on.</exception>
+    public void Run(CancellationToken cancellation)
     {
         if (settings.Archive is not { RestoresWhenEmpty: true } archive)
         {
@@ -55,7 +56,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
 
         try
         {
-            BlockingThreads.RunAsync(() => RunAsync(archive)).GetAwaiter().GetResult();
+            BlockingThreads.RunAsync(() => RunAsync(archive, cancellation)).GetAwaiter().GetResult();
         }
         catch (Exception cause) when (cause is IOException or FormatException)
         {
@@ -98,9 +99,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
     private static bool IsOfHistory(StoredObject stored) =>
         stored.Name.Split('/') is [var cluster, var history, "log" or "bases", _] && history.EndsWith(cluster, StringComparison.Ordinal);
 
-    private static bool HasFiles(string folder) => Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any();
-
-    private async Task RunAsync(ArchiveSettings archive)
+    private async Task RunAsync(ArchiveSettings archive, CancellationToken cancellation)
     {
         // From here on, the files in the data directory are known to be this class's own.
         Takeover.OfEmptyArchive.Save(_backupPath);
@@ -110,23 +109,28 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         Takeover? takeover = null;
         while (takeover is null)
         {
-            takeover = await TryTakeOverAsync(store, archive);
+            takeover = await TryTakeOverAsync(store, archive, cancellation);
         }
 
         takeover.Save(_backupPath);
     }
 
     /// <returns>Null if another cluster has become production meanwhile.</returns>
-    private async Task<Takeover?> TryTakeOverAsync(IObjectStore store, ArchiveSettings archive)
+    private async Task<Takeover?> TryTakeOverAsync(IObjectStore store, ArchiveSettings archive, CancellationToken cancellation)
     {
-        var catalog = await FindProductionAsync(store, default);
+        var catalog = await FindProductionAsync(store, cancellation);
+        if (catalog is null)
+        {
+            await PermitCreationAsync(store, cancellation);
+        }
+
         var cluster = catalog?.Cluster().Id ?? "";
-        if (catalog is not null && await Rivals.FindAsync(catalog, cluster, default) is { } rival)
+        if (catalog is not null && await Rivals.FindAsync(catalog, cluster, cancellation) is { } rival)
         {
             throw new IOException(rival);
         }
 
-        var request = new HandoverRequest(store, cluster, archive.HandoverTimeout, log);
+        var request = new HandoverRequest(store, cluster, archive.HandoverTimeout, log, cancellation);
         if (Approve is not null && await request.ReadContractsAsync() is { } contracts)
         {
             Approve(contracts);
@@ -143,6 +147,18 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
 
         var takeover = catalog is null ? Takeover.OfEmptyArchive : await RestoreAsync(store, cluster, request, status);
         return takeover with { IsAutomatic = true, Successor = request.Id, FollowsSilence = catalog is not null && request.HasTimedOut };
+    }
+
+    private async Task PermitCreationAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        var permit = CreationPermit.Of(settings);
+        if (!settings.CreatesCluster && !permit.IsGranted && !await ArchivePermit.ExistsAsync(store, cancellation))
+        {
+            throw new IOException($"{store.Location} has no cluster. If the archive is elsewhere, mount it or correct the location. "
+                + $"To create a new, empty cluster, run: actorcluster init --archive {store.Location}");
+        }
+
+        permit.Grant();
     }
 
     /// <summary>

@@ -1,6 +1,6 @@
 using ActorCluster.Backups;
-using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Raft;
+using ActorCluster.IO;
 using ActorCluster.Replication.Peers;
 using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
@@ -109,14 +109,14 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (_restore is not null && _parts.Settings.Members.Count == 1)
+        if (_restore is not null && _parts.Settings.Members.Count == 1 && !CreationPermit.Of(_parts.Settings).HasUsedBackup)
         {
             _log.Warning(
                 "{0} restores the backup as a cluster of its own. If other machines restore it too, each file must name all members",
                 _parts.Settings.Name);
         }
 
-        TakeOwn(_bootstrap.Begin());
+        TryCreate();
         if (_isGreeting)
         {
             Timers.StartPeriodicTimer("greet", GreetTime.Instance, GreetAgain);
@@ -129,6 +129,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         switch (message)
         {
             case GreetTime when _isGreeting:
+                TryCreate();
                 Greet();
                 break;
             case BootstrapMessage.Greeting greeting when _isGreeting:
@@ -139,7 +140,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
                     Sender.Tell(new FounderMessage(greeting.Self.Name, _bootstrap.Greeting), _member);
                 }
 
-                TakeOwn(_bootstrap.Hear(greeting));
+                Take(_bootstrap.Hear(greeting));
                 break;
             case BootstrapMessage heard when _isGreeting:
                 Take(_bootstrap.Hear(_restore?.Recognize(heard) ?? heard));
@@ -186,14 +187,32 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         Ask(settings with { Join = [.. settings.Join.Union(ClusterJoin.ToBeAsked(settings, Configuration.None))] });
     }
 
+    /// <summary>Looks for the permit each time, so an operator can also run <c>init</c> beside a waiting node.</summary>
+    private void TryCreate()
+    {
+        var settings = _parts.Settings;
+        var permit = CreationPermit.Of(settings);
+
+        // A backup that has appeared since the start is not the one that this member has announced.
+        _bootstrap.MayCreate = settings.Replica is not null || settings.CreatesCluster
+            || (permit.IsGranted && (_restore is not null || !DiskPath.Exists(BackupRestore.PathOf(settings))));
+        Take(_bootstrap.Begin());
+    }
+
     private void Greet()
     {
+        if (!_isGreeting)
+        {
+            return;
+        }
+
         foreach (var name in _bootstrap.Greeting.Founders)
         {
             _peers.RefOf(name)?.Tell(new FounderMessage(name, _bootstrap.Greeting), _member);
         }
 
-        if (++_greetings % GreetingsBetweenReports != GreetingsBeforeReport)
+        // Without peers, nothing can end the wait but an operator.
+        if (++_greetings % GreetingsBetweenReports != (_bootstrap.Greeting.Founders.Count == 1 ? 1 : GreetingsBeforeReport))
         {
             return;
         }
@@ -202,6 +221,14 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         if (disagreement is not null)
         {
             _log.Warning("{0}", disagreement);
+        }
+
+        if (!_bootstrap.MayCreate)
+        {
+            var empty = DataErrorMessages.NoData(_parts.Settings, _bootstrap.Missing);
+            _log.Warning("{0}", empty);
+            _parts.ShowObstacle(disagreement ?? empty);
+            return;
         }
 
         var waiting = $"{_parts.Settings.Name} has no cluster yet: it founds one once it has met {string.Join(", ", _bootstrap.Missing)}, "
@@ -216,24 +243,6 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         _restoreAdvice = $"{_parts.Settings.Name} has a backup to restore, but {exists.By} belongs to a cluster that exists. "
             + DataErrorMessages.AfterRestore;
         _log.Warning("{0}", _restoreAdvice);
-    }
-
-    /// <summary>
-    /// Handles an outcome that this node has reached without a reply from a cluster. If all members have lost their volumes, only their
-    /// backups show that this is not a first start.
-    /// </summary>
-    private void TakeOwn(BootstrapOutcome outcome)
-    {
-        var settings = _parts.Settings;
-        if (outcome is BootstrapOutcome.Begun && _restore is null && settings is { Repair.JoinsWhenEmpty: true, Backups: { } backups }
-            && settings.Members.Any(member => !new BackupFolder(Path.Combine(backups.Folder, member.Name.Name)).IsEmpty))
-        {
-            _isGreeting = false;
-            _parts.Fault.Report(DataErrorMessages.OnlyBackupsLeft(backups), null, NodeFailureKind.Refused);
-            return;
-        }
-
-        Take(outcome);
     }
 
     private void Take(BootstrapOutcome outcome)
