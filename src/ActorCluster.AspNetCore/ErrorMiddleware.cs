@@ -1,6 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

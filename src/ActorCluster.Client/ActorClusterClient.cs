@@ -1,9 +1,10 @@
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Commits;
+using ActorCluster.Client.Commits.Stores;
 using ActorCluster.Client.Keys.Coordination;
 using ActorCluster.Client.Schedules;
 using ActorCluster.Client.Subscriptions;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 

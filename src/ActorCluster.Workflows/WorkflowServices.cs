@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
@@ -6,7 +7,6 @@ using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Instances;

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;

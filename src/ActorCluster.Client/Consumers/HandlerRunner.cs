@@ -1,7 +1,8 @@
+using ActorCluster.Client.Commits;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Consumers;

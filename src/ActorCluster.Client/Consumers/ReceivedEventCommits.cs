@@ -1,3 +1,4 @@
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Publishing;

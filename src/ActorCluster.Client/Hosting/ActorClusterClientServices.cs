@@ -1,13 +1,13 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Aggregates.Caching;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Caching;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

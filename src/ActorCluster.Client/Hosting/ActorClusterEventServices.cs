@@ -1,9 +1,9 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

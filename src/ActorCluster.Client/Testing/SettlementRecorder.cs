@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Topics.Publishing;
 
 namespace ActorCluster.Client.Testing;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Values;

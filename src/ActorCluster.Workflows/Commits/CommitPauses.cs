@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Compensation;
 using Microsoft.DurableTask;

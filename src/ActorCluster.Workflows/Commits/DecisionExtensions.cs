@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;

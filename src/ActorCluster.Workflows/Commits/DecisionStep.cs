@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;

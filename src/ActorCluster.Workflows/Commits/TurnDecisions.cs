@@ -1,10 +1,10 @@
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Topics.Streams.Commands;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;

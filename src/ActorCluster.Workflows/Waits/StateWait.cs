@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;

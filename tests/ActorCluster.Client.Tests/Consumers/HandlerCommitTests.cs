@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Publishing;

@@ -3,9 +3,9 @@ using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Testing;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Streams;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Declarations;

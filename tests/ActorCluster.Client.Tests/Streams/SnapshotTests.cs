@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Aggregates;
 using Xunit;
 using static ActorCluster.Tests.Client.Streams.StateParts;
 

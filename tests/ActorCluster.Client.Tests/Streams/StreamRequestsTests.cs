@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Aggregates;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams;

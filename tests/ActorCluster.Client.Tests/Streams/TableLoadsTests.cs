@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Aggregates;
 using Xunit;
 using static ActorCluster.Tests.Client.Streams.Tills;
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
 using Xunit;

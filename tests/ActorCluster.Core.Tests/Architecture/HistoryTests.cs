@@ -57,7 +57,7 @@ public sealed partial class HistoryTests
             "EarlierCanceledRun: HistoryReplay WorkflowRuns",
             "EarlierColumns: AggregateTable DbContextServices",
             "EarlierCommits: WorkflowExtensions",
-            "EarlierDefaults: ActivityRunner AggregateGuard AppendGuard CommitChecks HeldItem NamedWorker Refusals ServiceIdentity "
+            "EarlierDefaults: ActivityRunner AppendGuard CommitChecks HeldItem MistakeException NamedWorker Refusals ServiceIdentity "
                 + "TurnDecisions WorkerStream",
             "EarlierInstanceRules: CurrentVersion Instance LeasedWorkQuery",
             "EarlierRules: EventStore RuleContext",

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics.Streams;
 
 namespace ActorCluster.Client.Hosting.Checks;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Publishing;
@@ -40,7 +41,7 @@ internal sealed class AppendGuard
                 throw new InvalidOperationException(mistake);
             }
 
-            AggregateGuard.Refuse(mistake);
+            MistakeException.ThrowIfAny(mistake);
         }
     }
 

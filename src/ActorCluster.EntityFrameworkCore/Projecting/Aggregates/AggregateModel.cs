@@ -1,5 +1,5 @@
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;

@@ -1,7 +1,7 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Messages;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Legacy.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting.Rules;

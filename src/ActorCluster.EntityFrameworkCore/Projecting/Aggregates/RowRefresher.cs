@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;

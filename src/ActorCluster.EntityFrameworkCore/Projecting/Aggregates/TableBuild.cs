@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore;

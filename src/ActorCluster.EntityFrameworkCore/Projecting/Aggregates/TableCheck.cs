@@ -1,5 +1,5 @@
+using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Hosting.Checks;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;

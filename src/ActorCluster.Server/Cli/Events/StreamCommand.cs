@@ -1,7 +1,8 @@
 using System.CommandLine;
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Terminal;

@@ -1,4 +1,5 @@
 using ActorCluster.ActorStores;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Http;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using Xunit;

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Text;
-using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Aggregates.Caching;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Caching;

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Aggregates.Caching;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Caching;

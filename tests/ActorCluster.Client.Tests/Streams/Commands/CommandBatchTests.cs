@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using ActorCluster.Client;
+using ActorCluster.Client.Commits.Batching;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
-using ActorCluster.Client.Topics.Streams.Commands;
 using Xunit;
 using static ActorCluster.Tests.Client.Streams.Tills;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Commits.Batching;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Commands;

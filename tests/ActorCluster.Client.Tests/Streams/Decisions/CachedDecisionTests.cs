@@ -1,6 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams.Caching;
-using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Tests.Client.Streams.Caching;

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams.Commands;
+using ActorCluster.Client.Commits.Batching;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams.Decisions;

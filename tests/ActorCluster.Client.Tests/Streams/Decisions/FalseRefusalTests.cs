@@ -1,6 +1,6 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Legacy.Values;
-using ActorCluster.Client.Topics.Streams.Decisions;
 using ActorCluster.Hosting;
 using Xunit;
 

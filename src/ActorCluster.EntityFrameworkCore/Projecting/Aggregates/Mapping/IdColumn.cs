@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using ActorCluster.Client.Topics.Streams.Ids;
+using ActorCluster.Client.Aggregates.Ids;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 

@@ -1,7 +1,7 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using ActorCluster.Client.Aggregates.Ids;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Streams.Ids;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Metadata;

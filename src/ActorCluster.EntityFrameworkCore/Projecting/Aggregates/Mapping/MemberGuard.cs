@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Reflection;
-using ActorCluster.Client.Topics.Streams.Ids;
+using ActorCluster.Client.Aggregates.Ids;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore.Metadata;
 

@@ -1,7 +1,7 @@
 using System.CodeDom.Compiler;
 using System.Linq.Expressions;
 using System.Reflection;
-using ActorCluster.Client.Topics.Streams.Ids;
+using ActorCluster.Client.Aggregates.Ids;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics.Streams.Caching;
-using ActorCluster.Client.Topics.Streams.Decisions;
+using ActorCluster.Client.Aggregates.Caching;
+using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;

@@ -1,0 +1,145 @@
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Aggregates.Caching;
+using ActorCluster.Client.Commits.Decisions;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Commits.Batching;
+
+/// <summary>
+/// The commands that have waited for one stream. In a round, the stream is loaded once, each command decides on the state that the one
+/// before left, and their events are appended together. Most batches have one round.
+/// </summary>
+internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string key)
+    where T : class
+{
+    private const int MaxProposals = 256;
+
+    /// <summary>With one more proposal, the request is still no bulk data.</summary>
+    private const int MaxBytes = 32 << 10;
+
+    /// <summary>
+    /// How long one decision may take before the others go on, and how long decided events wait for further decisions. A batch that has
+    /// waited this long in all awaits no further slow decision.
+    /// </summary>
+    private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
+
+    private readonly List<Ticket<T>> _joined = [];
+    private TimeSpan _deciding;
+    private Queue<Ticket<T>> _waiting = [];
+
+    /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
+    public void Add(Ticket<T> ticket) => _joined.Add(ticket);
+
+    /// <summary>Hands every failure to the commands.</summary>
+    /// <param name="pace">The stream's.</param>
+    /// <param name="hasNextBatch">Tells whether further commands wait.</param>
+    public async Task RunAsync(AppendPace pace, Func<bool> hasNextBatch)
+    {
+        // A command that has lost before goes first, so it cannot lose again through the failure of a newer one.
+        _waiting = new(_joined.OrderByDescending(ticket => ticket.Number));
+        while (_waiting.Count > 0)
+        {
+            var began = calls.Clock.GetTimestamp();
+            var bound = calls.Bound();
+            if ((FindUnread(bound) ?? await TryLoadAsync(bound).ConfigureAwait(false)) is not { } loaded)
+            {
+                return;
+            }
+
+            var decisions = _waiting.Peek().Number;
+            var proposals = await DecideAsync(loaded).ConfigureAwait(false);
+            if (proposals.Count == 0)
+            {
+                continue;
+            }
+
+            var results = await StreamAppender.After(loaded, topic, key).AppendAsync(proposals).ConfigureAwait(false);
+
+            // A caller that comes back after its result is no sign of a busy stream.
+            var hasLost = results[0].Outcome == AppendOutcome.Overtaken;
+            var pause = pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: !hasLost && (_waiting.Count > 0 || hasNextBatch()));
+            pause = hasLost ? DecisionRules.PauseAfter(decisions, Random.Shared.NextDouble()) : pause;
+            foreach (var (proposal, result) in proposals.Zip(results))
+            {
+                proposal.SetResult(result);
+            }
+
+            await Task.Delay(pause, calls.Clock).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Several commands share their read, which also confirms the refusals of all.</summary>
+    private Basis<T>? FindUnread(ClusterCalls bound) =>
+        _joined is [{ Number: 1 } only] && UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew) is { } cached
+            ? new(bound, cached, Predecessor: null) { IsUnread = true }
+            : null;
+
+    private async Task<Basis<T>?> TryLoadAsync(ClusterCalls bound)
+    {
+        using var abandoned = new SharedCancellation([.. _waiting.Select(ticket => ticket.Cancellation)]);
+        try
+        {
+            abandoned.Token.ThrowIfCancellationRequested();
+            var loader = new AggregateLoader<T>(bound, topic, key)
+            {
+                Claim = _waiting.Max(ticket => ticket.Claim),
+                IsRepeated = _waiting.Peek().Number > 1,
+            };
+            var (stream, state) = await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+            return new(bound, stream, Predecessor: null) { State = state };
+        }
+        catch (Exception failure)
+        {
+            foreach (var ticket in _waiting)
+            {
+                ticket.Fail(failure);
+            }
+
+            return null;
+        }
+    }
+
+    private async Task<List<Proposal>> DecideAsync(Basis<T> loaded)
+    {
+        List<Proposal> proposals = [];
+        var began = calls.Clock.GetTimestamp();
+        var stream = loaded.Stream;
+        var state = loaded.State;
+        var bytes = 0;
+        while (stream is not null && _waiting.TryDequeue(out var ticket))
+        {
+            var predecessor = proposals.LastOrDefault()?.Task;
+            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state };
+            state = null;
+            if (await OfferAsync(ticket, basis).ConfigureAwait(false) is { } proposal)
+            {
+                proposals.Add(proposal);
+                bytes += proposal.Request.CalculateSize();
+                stream = (FoldedStream<T>?)proposal.After;
+            }
+
+            if (proposals.Count == MaxProposals || bytes > MaxBytes || calls.Clock.GetElapsedTime(began) > MaxDeciding)
+            {
+                break;
+            }
+        }
+
+        return proposals;
+    }
+
+    private async Task<Proposal?> OfferAsync(Ticket<T> ticket, Basis<T> basis)
+    {
+        var hasTime = _deciding < MaxDeciding;
+        if (!hasTime && ticket.Hold > TimeSpan.Zero)
+        {
+            ticket.Postpone();
+            return null;
+        }
+
+        var began = calls.Clock.GetTimestamp();
+        var proposal = await ticket.OfferAsync(basis with { AwaitsDecision = hasTime }, MaxDeciding + ticket.Hold).ConfigureAwait(false);
+        _deciding += calls.Clock.GetElapsedTime(began);
+        return proposal;
+    }
+}
