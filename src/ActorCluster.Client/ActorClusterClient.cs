@@ -34,8 +34,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     /// <summary>A client over any transport. It disposes of the calls.</summary>
     internal ActorClusterClient(ClusterCalls calls)
     {
-        // Registers, shared data and users belong to the whole cluster, so a tenant's work reaches them too.
+        // Registers, shared data, members, users and breakers belong to the whole cluster.
         var unscoped = calls.InSpace(calls.OwnSpace).WithoutLeaders();
+        var besideSpaces = unscoped with { RefusesTenants = calls.FollowsScope };
         Calls = calls;
         var keys = new KeysClient(calls);
         Keys = keys;
@@ -47,9 +48,9 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Sagas = new SagasClient(calls);
         Schedules = new SchedulesClient(calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);
-        Registers = new RegistersClient(unscoped);
+        Registers = new RegistersClient(besideSpaces);
         ReadModels = new ReadModelsClient(calls);
-        Shared = new SharedClient(unscoped);
+        Shared = new SharedClient(besideSpaces);
         Members = new MembersClient(unscoped);
         Auth = new AuthClient(unscoped);
         Breakers = new BreakersClient(unscoped);

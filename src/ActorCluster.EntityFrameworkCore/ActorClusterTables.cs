@@ -128,6 +128,17 @@ public static class ActorClusterTables
     }
 
     /// <summary>
+    /// Lets a projection of several spaces write to a table without <see cref="PerSpace"/>. Every tenant sees all its rows, and the
+    /// projection's <c>ResetAsync</c> must delete only those of the scope's space.
+    /// </summary>
+    public static EntityTypeBuilder<TEntity> SharedBySpaces<TEntity>(this EntityTypeBuilder<TEntity> entity)
+        where TEntity : class
+    {
+        ArgumentNullException.ThrowIfNull(entity);
+        return entity.HasAnnotation(SharedTableGuard.Annotation, true);
+    }
+
+    /// <summary>
     /// Gives the rows that an earlier tenant has left in the <see cref="PerSpace"/> tables to the present tenant of the scope's space.
     /// Until those rows are adopted or deleted, queries and saves throw in that space.
     /// </summary>

@@ -1,9 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Topics.Publishing;
@@ -220,11 +222,13 @@ public static class DbContextServices
 
         static IEnumerable<string> NamesOf(ProjectionDefinition definition) => [definition.WholeName, definition.Name];
 
-        static Task EraseAsync(DbContext db, IServiceProvider scope, StreamErasure erasure, CancellationToken cancellation) =>
-            ((IErasureProjection<TContext>)scope.GetRequiredService<TProjection>()).EraseAsync((TContext)db, erasure, cancellation);
+        TContext Guarded(DbContext db) => (TContext)(spaces is { OnlyName: null } ? SharedTableGuard.Watch(db) : db);
+
+        Task EraseAsync(DbContext db, IServiceProvider scope, StreamErasure erasure, CancellationToken cancellation) =>
+            ((IErasureProjection<TContext>)scope.GetRequiredService<TProjection>()).EraseAsync(Guarded(db), erasure, cancellation);
 
         ProjectionTable Open(ProjectionSite site) =>
-            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db, site.Topic))
+            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), Guarded(db), site.Topic))
             {
                 Erase = followsErasures ? EraseAsync : null,
                 Version = options.Version,
@@ -247,6 +251,11 @@ public static class DbContextServices
             new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitIfServedAsync(stop)));
         CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
         ContractBuilder.Add(services, (host, contract) => definitions(host).ToList().ForEach(each => contract.AddTopic(each.Declaration)));
+        NeededPermissions.Add(services, (host, needs) => definitions(host).ForEach(each =>
+        {
+            needs.ForWork(PermittedAccess.Read, $"+topics/{each.Topic}", spaces);
+            needs.ForWork(PermittedAccess.ReadWrite, "actorcluster/projections/*", spaces);
+        }));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(each => SetOf(host).WorkersOf(each))])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);
@@ -295,6 +304,16 @@ public static class DbContextServices
                 DatabaseOf<TContext>(provider), RelayedOf<TContext>(provider), ClusterOf(provider), signal, interval, metrics,
                 TimeOf(provider), LoggersOf(provider), new(DatabaseOf<TContext>(provider)) { SkipsSpaces = spaces is not null });
         });
+        NeededPermissions.Add(services, (_, needs) =>
+        {
+            needs.ForWork(PermittedAccess.ReadWrite, $"+topics/{MarkerTopic.Prefix}*", spaces);
+            needs.ForWork(PermittedAccess.Write, $"+manage/{MarkerTopic.Prefix}*", spaces);
+        });
+        if (spaces is { OnlyName: null })
+        {
+            services.AddHostedService<ScopeRequirement>();
+        }
+
         if (spaces is not null)
         {
             services.AddWorker((host, loggers) => new SpaceRelays(RelayIn(host), spaces, signal.Next, interval, TimeOf(host), loggers));
@@ -317,7 +336,7 @@ public static class DbContextServices
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
             new TenantGuard(new(() => HostCluster.In(host)?.Client, TimeOf(host), LogOf(host))));
         services.ConfigureDbContext<TContext>((host, options) =>
-            options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext))));
+            options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext)), SharedTableGuard.Instance));
     }
 
     private static void ReapTransactions<TContext>(this IServiceCollection services)

@@ -1,8 +1,10 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
@@ -82,6 +84,8 @@ public static class WorkflowServices
             });
             ContractBuilder.Add(
                 services, (host, contract) => new TaskContracts(host, contract, WorkerSpaces.In(services)?.Pattern).DescribeAsync());
+            NeededPermissions.Add(
+                services, (_, needs) => needs.ForWork(PermittedAccess.ReadWrite, "+workflows/*", WorkerSpaces.In(services)?.Pattern));
         }
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
@@ -166,6 +170,7 @@ public static class WorkflowServices
     /// <returns>The client's builder, for the SDK's options such as the default version.</returns>
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
+        NeededPermissions.Add(services, (_, needs) => needs.ForCalls(PermittedAccess.ReadWrite, "+workflows/*"));
         services.TryAddSingleton<ClusterChannel>();
         services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();

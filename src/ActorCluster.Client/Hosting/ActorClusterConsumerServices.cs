@@ -1,8 +1,10 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
@@ -109,6 +111,11 @@ public static class ActorClusterConsumerServices
             return [new(CheckStage.Handlers, subject, spaces, run => EventCheck.RunAsync(run, subject, definition))];
         });
         ContractBuilder.Add(services, (_, contract) => contract.Names.Add(new(ServedName.Group, group, topic) { Spaces = spaces }));
+        NeededPermissions.Add(services, (_, needs) =>
+        {
+            needs.ForWork(PermittedAccess.Read, $"+topics/{topic}", spaces);
+            needs.ForWork(PermittedAccess.ReadWrite, $"+groups/{topic}/{group}", spaces);
+        });
         return services.AddSingleton(definition);
     }
 

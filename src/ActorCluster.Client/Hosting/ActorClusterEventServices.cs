@@ -1,8 +1,10 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Topics.Declarations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -53,6 +55,11 @@ public static class ActorClusterEventServices
             services.AddSingleton(new RegisteredAggregate(topic, typeof(T), type.DescribePassedOver));
             var part = new CheckedPart(CheckStage.Aggregates, topic, Spaces: null, run => new StreamCheck<T>(run, topic).RunAsync(null));
             CheckedPart.Add(services, _ => [part]);
+            NeededPermissions.Add(services, (_, needs) =>
+            {
+                needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic}");
+                needs.ForCalls(PermittedAccess.Write, $"+erasures/{topic}");
+            });
         }
 
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());

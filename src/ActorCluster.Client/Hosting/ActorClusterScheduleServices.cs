@@ -1,7 +1,9 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Schedules;
-using ActorCluster.Client.Schedules;
 using ActorCluster.Client.Hosting.Services;
+using ActorCluster.Client.Schedules;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -41,8 +43,20 @@ public static class ActorClusterScheduleServices
             services.AddHealthChecks().AddCheck<HostedSchedules>(HealthCheck, HealthStatus.Degraded);
         }
 
+        NeededPermissions.Add(services, (_, needs) =>
+        {
+            needs.ForWork(PermittedAccess.ReadWrite, $"+schedules/{name}", spaces: null);
+            needs.ForWork(PermittedAccess.Write, PermissionOf(definition.Target), spaces: null);
+        });
         return services.AddSingleton(new RegisteredSchedule(name, definition));
     }
+
+    private static string PermissionOf(ScheduleTarget target) => target.Kind switch
+    {
+        ScheduleTargetKind.Workflow => $"+workflows/{target.Name}",
+        ScheduleTargetKind.Saga => $"+sagas/{target.Name}",
+        _ => $"+topics/{target.Name}",
+    };
 
     /// <summary>The cluster would refuse these too, but only after an embedded node has replaced its predecessor.</summary>
     private static string? MistakeOf(ScheduleDefinition definition)

@@ -20,6 +20,8 @@ internal sealed class ClientConfiguration
 
     public bool HasEndpoints => _values.ContainsKey("Endpoints");
 
+    public string? Space => _values.GetValueOrDefault("Space");
+
     public static ClientConfiguration OfHost(IConfiguration? host) =>
         new ClientConfiguration().Add(host?.GetConnectionString(ConnectionName)).Add(host?.GetSection(Section));
 
@@ -83,7 +85,7 @@ internal sealed class ClientConfiguration
             User = _values.GetValueOrDefault("User"),
             Password = _values.GetValueOrDefault("Password"),
             TokenFile = _values.GetValueOrDefault("TokenFile"),
-            Space = _values.GetValueOrDefault("Space") ?? defaultSpace,
+            Space = Space ?? defaultSpace,
             Json = json,
         };
     }

@@ -6,26 +6,26 @@ internal sealed class ScopeGuard
     public const string Advice = "Enter one with UseSpaces or SpaceScope.Enter, or name the space with InSpace. "
         + "A scope that an async method enters ends when that method returns";
 
-    private Action? _warn;
-
     public bool IsRequired { get; set; }
-
-    public void WarnOnce(Action warn) => _warn = warn;
 
     /// <exception cref="MissingScopeException">The caller has no scope, and needs one.</exception>
     public void Check()
     {
-        if ((!IsRequired && _warn is null) || SpaceScope.Active is not null)
-        {
-            return;
-        }
-
-        if (IsRequired)
+        if (IsRequired && SpaceScope.Active is null)
         {
             throw new MissingScopeException("a call to the cluster");
         }
+    }
 
-        Interlocked.Exchange(ref _warn, null)?.Invoke();
+    /// <exception cref="InvalidOperationException">The caller is in a tenant's scope.</exception>
+    public void CheckBesideSpaces()
+    {
+        if (IsRequired && SpaceScope.Current is { } space and not SpaceScope.Default)
+        {
+            throw new InvalidOperationException(
+                $"registers and shared data belong to the whole cluster, and not to space '{space}'. If all tenants are meant to share "
+                + "them, use the Registers or Shared of cluster.InSpace(\"default\"). Otherwise use keys");
+        }
     }
 }
 

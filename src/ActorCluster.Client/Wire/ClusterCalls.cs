@@ -131,6 +131,11 @@ internal sealed record ClusterCalls : IDisposable
     {
         get
         {
+            if (RefusesTenants)
+            {
+                Guard.CheckBesideSpaces();
+            }
+
             if (!FollowsScope)
             {
                 return OwnSpace;
@@ -142,6 +147,9 @@ internal sealed record ClusterCalls : IDisposable
     }
 
     public ScopeGuard Guard { get; init; } = new();
+
+    /// <summary>Whether the calls reach data that is in no space, for a caller who has not said so.</summary>
+    public bool RefusesTenants { get; init; }
 
     /// <summary>The tenant that requests need while they have no <see cref="Binding"/>; null for any.</summary>
     public Incarnation? Tenant { get; init; }

@@ -108,4 +108,5 @@ internal static class LogKind
 
     // Format 12
     public const int AgreeOnSafeRules = 2200;
+    public const int LogOut = 2260;
 }

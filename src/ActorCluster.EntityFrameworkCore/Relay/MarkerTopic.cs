@@ -10,7 +10,9 @@ namespace ActorCluster.EntityFrameworkCore.Relay;
 /// </summary>
 internal sealed class MarkerTopic(IActorCluster cluster, Guid outbox)
 {
-    private readonly string _topic = $"actorcluster.outbox.{outbox:N}";
+    public const string Prefix = "actorcluster.outbox.";
+
+    private readonly string _topic = $"{Prefix}{outbox:N}";
 
     /// <summary>The last offset that this relay has read or written.</summary>
     public long Offset { get; private set; }

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace ActorCluster.EntityFrameworkCore.Tables;
 
-/// <summary>What the <see cref="TenantGuard"/> knows of one context.</summary>
+/// <summary>What the <see cref="TenantGuard"/> and the <see cref="SharedTableGuard"/> know of one context.</summary>
 internal sealed class SpaceUse
 {
     private static readonly ConditionalWeakTable<DbContext, SpaceUse> ByContext = [];
@@ -17,6 +17,9 @@ internal sealed class SpaceUse
 
     /// <summary>The scope that has passed the check. A pooled context gets a new ID for each lease.</summary>
     public (SpaceScope.Frame? Scope, DbContextId Context) Passed { get; set; }
+
+    /// <summary>The lease of the context in which a projection of several spaces runs.</summary>
+    public DbContextId? Projecting { get; set; }
 
     public static SpaceUse Of(DbContext db) => ByContext.GetOrCreateValue(db);
 

@@ -2,6 +2,7 @@ using ActorCluster.Breakers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -40,6 +41,7 @@ public static class ActorClusterServices
         Add(node => node);
         Add<ICircuitBreakers>(node => node.Breakers);
         services.AddHostedService<NodeService>();
+        services.AddSingleton<MappedRoutes>().AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<MappedRoutes>());
         services.AddHealthChecks().AddCheck<NodeHealthCheck>(HealthCheck, tags: ["ready"]);
         return services;
 
@@ -49,8 +51,8 @@ public static class ActorClusterServices
     }
 
     /// <summary>
-    /// Puts the node's HTTP interface under a path of the application's. What authorises the application's routes is added to what this
-    /// returns, for example <c>.RequireAuthorization()</c>.
+    /// Puts the node's HTTP interface under a path of the application's. Unless the cluster requires logins, add
+    /// <c>RequireAuthorization()</c> or <c>AllowAnonymous()</c> to the result, or the host's start fails.
     /// </summary>
     /// <param name="routes">The application.</param>
     /// <param name="prefix">The path, like <c>/cluster</c>.</param>
@@ -59,6 +61,6 @@ public static class ActorClusterServices
     {
         var hosted = routes.ServiceProvider.GetService<HostedNode>()
             ?? throw new InvalidOperationException("MapActorCluster needs a node: call builder.Services.AddActorCluster() before builder.Build()");
-        return hosted.Node.Pipeline.MapUnder(routes, prefix);
+        return routes.ServiceProvider.GetRequiredService<MappedRoutes>().Map(routes, prefix, hosted.Node);
     }
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
 using ActorCluster.Hosting.Batching;
@@ -51,9 +52,18 @@ public sealed class ClientListener : IAsyncDisposable
             new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
         });
         var target = new RequestTarget(node.Served, web.Lifetime.ApplicationStopping);
-        web.Run(context => CallExchange.Accepts(context.Request) && !target.IsStopping
-            ? new CallExchange(context, pipeline, target).ServeAsync()
-            : pipeline.AnswerAsync(context, target));
+        var hosts = new HostGuard(node.Settings, node.Served.View.Auth);
+        web.Run(context =>
+        {
+            if (hosts.Refuses(context.Request))
+            {
+                return HostGuard.RefuseAsync(context);
+            }
+
+            return CallExchange.Accepts(context.Request) && !target.IsStopping
+                ? new CallExchange(context, pipeline, target).ServeAsync()
+                : pipeline.AnswerAsync(context, target);
+        });
         return await StartServerAsync(web);
     }
 

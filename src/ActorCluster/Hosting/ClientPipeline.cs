@@ -103,7 +103,7 @@ internal sealed class ClientPipeline
     }
 
     /// <summary>Maps the HTTP routes under a path of an application's, which answers everything else in its own way.</summary>
-    public RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix)
+    public RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix, Func<HttpContext, RequestDelegate, Task> guard)
     {
         // A cache of the application's would give stale reads, and give them to callers without a login.
         var group = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
@@ -116,8 +116,9 @@ internal sealed class ClientPipeline
         {
             if (hasPrefix || route.Path != "/")
             {
-                Map(group, route, context =>
-                    _crossSite.Refuses(context.Request) ? RefuseCrossSiteAsync(context) : RouteAsync(context, route, target));
+                RequestDelegate answer = context =>
+                    _crossSite.Refuses(context.Request) ? RefuseCrossSiteAsync(context) : RouteAsync(context, route, target);
+                Map(group, route, context => guard(context, answer));
             }
         }
 

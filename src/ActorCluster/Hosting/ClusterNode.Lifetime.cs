@@ -80,6 +80,7 @@ public sealed partial class ClusterNode
     {
         platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
+        Exposure.RequireProtection(settings);
         RequiredLibraries.Load(settings);
         var features = FeatureList.Of(settings, sagas, projections, values ?? ValueSerializer.Default);
         first ??= new();

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Permissions;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Hosting;
@@ -9,7 +10,8 @@ public static class ActorClusterCheck
     /// <summary>
     /// Runs the host, unless the first argument is <c>check</c>. It then only reads: it loads the stored streams, compares the tables' rows
     /// and replays the running workflows with this build's code, and prints what would break or change. It starts no hosted service,
-    /// handler, activity or node. In both cases, it disposes of the host at the end.
+    /// handler, activity or node. With the argument <c>permissions</c>, it prints what its registrations need, for
+    /// <c>actorcluster role grant</c>; <c>--read-only</c> prints what a check needs. In each case, it disposes of the host at the end.
     /// </summary>
     /// <param name="host">The built host, of which no service has been resolved yet.</param>
     /// <param name="args">
@@ -25,6 +27,14 @@ public static class ActorClusterCheck
     {
         ArgumentNullException.ThrowIfNull(host);
         ArgumentNullException.ThrowIfNull(args);
+        if (args is ["permissions", .. var rest])
+        {
+            using (host)
+            {
+                return PermissionsCommand.Run(host.Services, rest, Console.Out, Console.Error);
+            }
+        }
+
         if (args is not ["check", .. var options])
         {
             await host.RunAsync(cancellationToken).ConfigureAwait(false);

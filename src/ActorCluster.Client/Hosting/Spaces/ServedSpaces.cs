@@ -59,12 +59,9 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHostedWork, IHeal
         var ownSpace = cluster.Calls.OwnSpace ?? SpaceScope.Default;
         var hasOwnWork = _pattern.Matches(ownSpace) || services.GetService<HostedWorker>() is not null
             || services.GetServices<ConsumerDefinition>().Any(consumer => consumer.Spaces is null);
-        if (!hasOwnWork)
+        if (!hasOwnWork || _definitions.Exists(each => each.Spaces.OnlyName is null))
         {
-            cluster.Calls.Guard.WarnOnce(() => _log.LogWarning(
-                "This host serves '{Spaces}', but a call without a SpaceScope goes to space '{Own}'. {Advice}. "
-                + "RequireSpaceScope() makes this an error",
-                _pattern, ownSpace, ScopeGuard.Advice));
+            ScopeRequirement.Impose(services);
         }
     }
 

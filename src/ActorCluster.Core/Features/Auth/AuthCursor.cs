@@ -9,6 +9,7 @@ namespace ActorCluster.Core.Auth;
 /// 1 revision token-key
 /// 2 user password-hash stamp count role…
 /// 3 role count (access-octet key end)…
+/// 4 user revoked-up-to count token…
 /// </code>
 /// </summary>
 internal sealed class AuthCursor(AuthState state) : RecordCursor(RecordsOf(state))
@@ -16,6 +17,7 @@ internal sealed class AuthCursor(AuthState state) : RecordCursor(RecordsOf(state
     private const byte Head = 1;
     private const byte User = 2;
     private const byte Role = 3;
+    private const byte Revoked = 4;
 
     public override bool IsUnused { get; } = state.Revision == AuthState.Empty.Revision;
 
@@ -26,6 +28,7 @@ internal sealed class AuthCursor(AuthState state) : RecordCursor(RecordsOf(state
         Head => state with { Revision = reader.Number(), TokenKey = reader.Bytes() },
         User => state with { Users = state.Users.SetItem(reader.Text(), ReadUser(ref reader)) },
         Role => state with { Roles = state.Roles.SetItem(reader.Text(), [.. reader.List(ReadPermission)]) },
+        Revoked => ReadRevoked(ref reader, state),
         var kind => throw new FormatException($"users and roles have no record of kind {kind}"),
     };
 
@@ -40,6 +43,10 @@ internal sealed class AuthCursor(AuthState state) : RecordCursor(RecordsOf(state
         foreach (var (name, user) in state.Users)
         {
             yield return block => WriteUser(block, name, user);
+            if (user.Revoked.Later.Count > 0)
+            {
+                yield return block => WriteRevoked(block, name, user.Revoked);
+            }
         }
 
         foreach (var (name, permissions) in state.Roles)
@@ -55,6 +62,23 @@ internal sealed class AuthCursor(AuthState state) : RecordCursor(RecordsOf(state
         block.Bytes(user.PasswordHash.Span);
         block.Number(user.Stamp);
         block.Texts(user.Roles);
+    }
+
+    private static void WriteRevoked(RecordWriter block, string name, RevokedTokens revoked)
+    {
+        block.Octet(Revoked);
+        block.Text(name);
+        block.Number(revoked.UpTo);
+        block.List(revoked.Later, static (to, token) => to.Number(token));
+    }
+
+    private static AuthState ReadRevoked(ref CompactReader reader, AuthState state)
+    {
+        var name = reader.Text();
+        var revoked = new RevokedTokens(reader.Number(), [.. reader.List((ref CompactReader from) => from.Number())]);
+        return state.Users.TryGetValue(name, out var user)
+            ? state with { Users = state.Users.SetItem(name, user with { Revoked = revoked }) }
+            : throw new FormatException("revoked tokens belong to no user");
     }
 
     private static void WriteRole(RecordWriter block, string name, IReadOnlyList<KeyPermission> permissions)

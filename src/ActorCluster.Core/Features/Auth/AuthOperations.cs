@@ -1,4 +1,6 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Auth;
 
@@ -31,6 +33,21 @@ internal abstract record AuthOperation : Operation
     public sealed record GrantPermission(string Role, KeyPermission Permission) : AuthOperation;
 
     public sealed record RevokePermission(string Role, KeyRange Keys) : AuthOperation;
+
+    /// <summary>Revokes one of a user's tokens. See <see cref="RevokedTokens"/>.</summary>
+    public sealed record LogOut(string User, long Token) : AuthOperation, IHandCoded
+    {
+        int IHandCoded.Kind => LogKind.LogOut;
+
+        public static LogOut Decode(ReadOnlyMemory<byte> bytes) =>
+            FieldCoding.Decode(bytes, (ref CompactReader from) => new LogOut(from.Text(), from.Number()));
+
+        void IHandCoded.Write(RecordWriter writer)
+        {
+            writer.Text(User);
+            writer.Number(Token);
+        }
+    }
 }
 
 /// <param name="Revision"><see cref="AuthState.Revision"/> after the operation.</param>

@@ -34,6 +34,7 @@ internal static class AuthRules
         AddUser(var user, _) when state.Users.ContainsKey(user) => Conflict("user name already exists"),
         DeleteUser(var user) => FindUser(state, user),
         ChangePassword(var user, _) => FindUser(state, user),
+        LogOut(var user, _) => FindUser(state, user),
         GrantRole(var user, var role) => FindUser(state, user) ?? (role == Root ? null : FindRole(state, role)),
         RevokeRole(var user, var role) =>
             FindUser(state, user) ?? (state.Users[user].Roles.Contains(role) ? null : Conflict("role is not granted to the user")),
@@ -62,6 +63,7 @@ internal static class AuthRules
             GrantRole(var user, var role) when users[user].Roles.Contains(role) => state,
             GrantRole(var user, var role) => WithUser(user, users[user] with { Roles = users[user].Roles.Add(role) }),
             RevokeRole(var user, var role) => WithUser(user, Without(users[user], role)),
+            LogOut(var user, var token) => WithUser(user, users[user] with { Revoked = users[user].Revoked.With(token) }),
             AddRole(var role) => WithRole(role, []),
             DeleteRole(var role) => next with
             {

@@ -32,6 +32,8 @@ internal sealed record AuthState(
 internal sealed record AuthUser(ReadOnlyMemory<byte> PasswordHash, long Stamp, ImmutableSortedSet<string> Roles)
 {
     internal static ImmutableSortedSet<string> NoRoles { get; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    public RevokedTokens Revoked { get; init; } = RevokedTokens.None;
 }
 
 /// <summary>What a role may do with some keys.</summary>

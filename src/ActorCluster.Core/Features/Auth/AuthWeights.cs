@@ -9,6 +9,7 @@ internal static class AuthWeights
     private const int HashBytes = 60;
 
     private const long Copies = 6;
+    private const long TokenBytes = 128;
 
     public static long Of(AuthState state) =>
         state.Users.Keys.Sum(user => OfUser(state, user)) + state.Roles.Keys.Sum(role => OfRole(state, role));
@@ -19,6 +20,7 @@ internal static class AuthWeights
         AddUser add => OfUser(state, add.User),
         DeleteUser delete => OfUser(state, delete.User),
         ChangePassword change => OfUser(state, change.User),
+        LogOut logOut => OfUser(state, logOut.User),
         GrantRole grant => OfUser(state, grant.User),
         RevokeRole revoke => OfUser(state, revoke.User),
         AddRole add => OfRole(state, add.Role),
@@ -31,14 +33,16 @@ internal static class AuthWeights
     {
         AddUser add => Of(add.User) + (Copies * add.PasswordHash.Length),
         ChangePassword change => Copies * (change.PasswordHash.Length - HashBytes),
+        LogOut => TokenBytes,
         GrantRole grant => Of(grant.Role),
         AddRole add => Of(add.Role),
         GrantPermission grant => Of(grant.Permission),
         _ => 0,
     };
 
-    private static long OfUser(AuthState state, string name) =>
-        state.Users.TryGetValue(name, out var user) ? Of(name) + (Copies * user.PasswordHash.Length) + user.Roles.Sum(Of) : 0;
+    private static long OfUser(AuthState state, string name) => state.Users.TryGetValue(name, out var user)
+        ? Of(name) + (Copies * user.PasswordHash.Length) + user.Roles.Sum(Of) + (TokenBytes * user.Revoked.Later.Count)
+        : 0;
 
     private static long OfRole(AuthState state, string name) => state.Roles.TryGetValue(name, out var held) ? Of(name) + held.Sum(Of) : 0;
 

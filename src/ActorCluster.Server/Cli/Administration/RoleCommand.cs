@@ -7,7 +7,7 @@ using ActorCluster.Server.Cli.Events;
 
 namespace ActorCluster.Server.Cli.Administration;
 
-/// <summary><c>actorcluster role add|delete|get|list|grant-permission|revoke-permission</c>.</summary>
+/// <summary><c>actorcluster role add|delete|get|list|grant|grant-permission|revoke-permission</c>.</summary>
 internal static class RoleCommand
 {
     private static readonly Argument<string> Name = new("name") { Description = "The role" };
@@ -20,6 +20,7 @@ internal static class RoleCommand
     };
 
     private static readonly Argument<string?> End = EventOptions.OptionalArgument("end", "The first key after the range");
+    private static readonly Argument<string> Source = new("file") { Description = "The permissions, one on a line; - is standard input" };
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "All that begin with the key" };
     private static readonly Option<bool> FromKey = new("--from-key") { Description = "The key and all after it" };
 
@@ -37,6 +38,8 @@ internal static class RoleCommand
             return new Printout(new { permissions }, held.Select(one => $"{Word(one)} {Shown(one.Key, one.End)}"));
         }),
         new Command("list", "Lists the roles").Lists("roles", (auth, _) => auth.ListRolesAsync()),
+        new Command("grant", "Grants the permissions that a service has printed, and adds the role if it is missing") { Name, Source }
+            .Shows(GrantAllAsync),
         new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Shows(GrantAsync),
         new Command("revoke-permission", "Revokes the permission for exactly this range") { Name, Key, End, Prefix, FromKey }
             .Shows(RevokeAsync),
@@ -48,6 +51,28 @@ internal static class RoleCommand
         var permission = new RolePermission(Enum.Parse<PermittedAccess>(parsed.GetValue(Kind)!, ignoreCase: true), keys.Key, keys.End);
         await auth.GrantPermissionAsync(role, permission);
         return Printout.Done($"granted to role {role}: {Word(permission)} {Shown(keys.Key, keys.End)}");
+    }
+
+    /// <summary>It takes nothing away, because the running build may still need it.</summary>
+    private static async Task<Printout> GrantAllAsync(IAuthClient auth, ParseResult parsed)
+    {
+        var (role, wanted) = (parsed.GetValue(Name)!, PermissionFile.Read(parsed.GetValue(Source)!));
+        if (!(await auth.ListRolesAsync()).Contains(role))
+        {
+            await auth.AddRoleAsync(role);
+        }
+
+        var held = await auth.GetPermissionsAsync(role);
+        List<string> granted = [];
+        foreach (var same in wanted.GroupBy(each => Shown(each.Key, each.End)))
+        {
+            var accesses = same.Concat(held.Where(each => Shown(each.Key, each.End) == same.Key)).Select(each => each.Access).Distinct();
+            var permission = accesses.Count() == 1 ? same.First() : same.First() with { Access = PermittedAccess.ReadWrite };
+            await auth.GrantPermissionAsync(role, permission);
+            granted.Add($"{Word(permission)} {same.Key}");
+        }
+
+        return new Printout(new { granted }, granted.Select(line => $"granted to role {role}: {line}"));
     }
 
     private static async Task<Printout> RevokeAsync(IAuthClient auth, ParseResult parsed)

@@ -16,6 +16,7 @@ internal static class UserCommand
     private static readonly Argument<string> SpaceName = new("space") { Description = "The space, or default" };
     private static readonly Argument<string> NamedSpace = new("space") { Description = "The space" };
     private static readonly Option<bool> NoPassword = new("--no-password") { Description = "The user logs in by certificate only" };
+    private static readonly Option<string[]> Roles = new("--role") { Description = "A role to grant; repeatable", HelpName = "ROLE" };
     private static readonly Option<string?> PasswordFile = new("--new-password-file")
     {
         Description = $"Read the new password from this file; - is standard input. Default: ${Variable}, else a prompt",
@@ -26,7 +27,7 @@ internal static class UserCommand
 
     public static Command Create() => new("user", "Shows and changes users")
     {
-        new Command("add", "Adds a user without roles") { Name, PasswordFile, NoPassword }
+        new Command("add", "Adds a user") { Name, PasswordFile, NoPassword, Roles }
             .Changes(AddAsync, parsed => $"user {UserOf(parsed)} added"),
         new Command("passwd", "Changes a user's password, which revokes the user's tokens") { Name, PasswordFile }
             .Changes(PasswdAsync, parsed => $"password of user {UserOf(parsed)} changed"),
@@ -88,7 +89,17 @@ internal static class UserCommand
             throw new FormatException("give either --no-password or --new-password-file");
         }
 
+        var roles = parsed.GetValue(Roles) ?? [];
+        if (roles.Length > 0 && roles.Except([.. await auth.ListRolesAsync(), Core.Auth.AuthState.Root]).FirstOrDefault() is { } missing)
+        {
+            throw new FormatException($"there is no role '{missing}'");
+        }
+
         await auth.AddUserAsync(name, hasNone ? null : NewPassword.Read(name, file));
+        foreach (var role in roles)
+        {
+            await auth.GrantRoleAsync(name, role);
+        }
     }
 
     private static async Task PasswdAsync(IAuthClient auth, ParseResult parsed)

@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
+using ActorCluster.Core.Auth;
 using ActorCluster.Http;
 using ActorCluster.ReadModels;
 using ActorCluster.Routing;
@@ -19,14 +20,19 @@ internal sealed class StatusApi(
     {
         ofNode.Probe("/status", api => api.StatusAsync, Local(AnyUser) with { IsDiagnosis = true },
             new("getStatus", "Shows this node's own view", typeof(RouteShapes.StatusReply)));
-        ofNode.Probe("/metrics", api => api.MetricsAsync, Anyone, new("getMetrics", "Metrics for Prometheus", typeof(string)));
+        var monitors = Local(Needs(KeyAccess.Read, NamedPermissions.Metrics)) with { IsDiagnosis = true };
+        ofNode.Probe("/metrics", api => api.MetricsAsync, monitors,
+            new("getMetrics", "Metrics for Prometheus", typeof(string)));
     }
 
     /// <summary><c>GET /status</c>: this node, its circuit breakers, its read models.</summary>
     public async Task StatusAsync(HttpContext context)
     {
         var status = readStatus();
-        var models = queries.Status().Select(model => new RouteShapes.ReadModelPosition(
+        var viewer = new Viewer(gate.GrantsOf(context));
+        var showsBreakers = gate.ShowsBreakers(context);
+        var warnings = viewer.Shown(showsBreakers ? status.Warnings : [.. status.Warnings.Except(breakers.Warnings(gate.ShowsCauses))]);
+        var models = queries.Status().Where(_ => viewer.Monitors || viewer.MayRead("+queries")).Select(model => new RouteShapes.ReadModelPosition(
             model.Name, model.Topic, model.Position.Value, model.Skipped,
             gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
             model.Problem is not null && gate.HidesDetails(context) ? "only root may see the cause" : model.Problem));
@@ -34,7 +40,7 @@ internal sealed class StatusApi(
             status.Name.Name, status.Role, status.Term.Value, status.Leader?.Name, status.Last.Value, status.Commit.Value,
             status.Applied.Value, status.Revision, status.Base.Value, status.Snapshot.Value, NamesOf(status.Voters),
             NamesOf(status.Outgoing), NamesOf(status.Learners), $"{group.ClusterId:x16}", $"{group.MemberId(group.Self):x16}",
-            [.. status.Warnings], BreakersApi.RepliesOf(breakers.Status(), gate.HidesDetails(context)), [.. models]));
+            [.. warnings], BreakersApi.RepliesOf(showsBreakers ? breakers.Status() : [], gate.HidesDetails(context)), [.. models]));
 
         static string[] NamesOf(IEnumerable<NodeId> members) => [.. members.Select(member => member.Name)];
     }
@@ -43,8 +49,10 @@ internal sealed class StatusApi(
     public async Task MetricsAsync(HttpContext context)
     {
         context.Response.ContentType = PrometheusText.ContentType;
-        var showsSpace = await gate.SpacesShownToAsync(context, RequestTarget.Of(context).CertificateOf(context));
-        foreach (var piece in metrics.ToPrometheus(showsSpace).Append(PrometheusText.OfProcess()))
+
+        // A node that has just started may not know yet that the request needs a login.
+        var showsSpaces = gate.KnowsUsers || gate.GrantsOf(context) is not null || OwnCaller.HasSent(context);
+        foreach (var piece in metrics.ToPrometheus(_ => showsSpaces).Append(PrometheusText.OfProcess()))
         {
             await context.Response.WriteAsync(piece, context.RequestAborted);
 

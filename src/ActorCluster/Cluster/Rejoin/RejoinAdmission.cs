@@ -14,6 +14,7 @@ namespace ActorCluster.Rejoin;
 /// Answers a <see cref="RejoinRequest"/>. It comes by remoting, which only members may use, so it needs no login. A node can replace only
 /// the member that has its name and its address, so a removed member does not return with its data. Only a node with an empty folder is
 /// added without that, and only if both sides have <c>repair.join-when-empty</c>.
+/// In a cluster with logins, it also needs a peer's certificate.
 /// </summary>
 internal sealed class RejoinAdmission(
     IReplica log,
@@ -32,11 +33,13 @@ internal sealed class RejoinAdmission(
         await log.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
         var self = new MemberInfo(
             new NodeId(request.Name), request.NewId, request.Remoting, request.Client, request.Http, IsToVote: request.IsToVote);
-        var mayAdd = request.MayAdd && settings.Repair.JoinsWhenEmpty;
+        var isTrusted = settings.Tls.Peers is not null || !view.Auth.Current.State.IsEnabled;
+        var mayAdd = request.MayAdd && settings.Repair.JoinsWhenEmpty && isTrusted;
         var isKnown = peers.AddressOf(self.Name) == sender;
         var isNew = mayAdd && group.Members.Find(self.Name) is null
             && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(settings, remoting) == sender;
-        var unknown = request with { Problem = $"{group.Self} knows no member {self.Name} at {self.Remoting}" };
+        var advice = request.MayAdd && !isTrusted ? ": with logins and without tls.peers, add it with 'actorcluster member add'" : "";
+        var unknown = request with { Problem = $"{group.Self} knows no member {self.Name} at {self.Remoting}{advice}" };
         if (!isKnown && !isNew)
         {
             return unknown;

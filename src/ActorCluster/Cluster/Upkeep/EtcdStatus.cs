@@ -19,7 +19,7 @@ internal sealed class EtcdStatus(
     /// <summary>One page. etcd's database is never empty, and etcdctl divides by its size.</summary>
     private const long MinDbBytes = 4096;
 
-    public StatusResponse Read()
+    public StatusResponse Read(Viewer viewer)
     {
         var status = readStatus();
 
@@ -39,7 +39,7 @@ internal sealed class EtcdStatus(
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
             Errors = { leaderless, alarms.All().Select(alarm => $"memberID:{alarm.MemberID} alarm:{MemberAlarms.NameOf(alarm)} ") },
-            Warnings = { status.Warnings },
+            Warnings = { viewer.Shown(status.Warnings) },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
             Release = Releases.Own,

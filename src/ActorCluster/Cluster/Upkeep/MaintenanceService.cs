@@ -61,7 +61,12 @@ internal sealed class MaintenanceService(
         return response;
     }
 
-    public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context) => Task.FromResult(status.Read());
+    public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        var target = RequestTarget.Of(http);
+        return status.Read(await target.Served.Gate.IdentifyViewerAsync(http, target.CertificateOf(http)));
+    }
 
     public override Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context) =>

@@ -1,5 +1,6 @@
 using ActorCluster.Routing;
 using ActorCluster.Serving;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Auth;
 
@@ -13,14 +14,28 @@ internal sealed class AuthFeature : ServedFeature
     {
     }
 
-    public override void Declare(RouteTable routes) =>
+    public override void Declare(RouteTable routes)
+    {
         AuthService.Declare(routes.Grpc(RouteScope.Cluster, "etcdserverpb.Auth", ServiceOf, () => Wire.Auth.Descriptor));
+        LogoutApi.Declare(routes.Http(RouteScope.Cluster, root => new LogoutApi(root, root.Formats, root.Services.Get<IRevocations>())));
+    }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica is { IsDefault: true, Settings.Auth.Oidc: not null, Users: { AreKnown: true, Current.State.IsEnabled: false } }
-            ? ["single sign-on is configured, but authentication is off, so anyone has full access: run 'actorcluster auth enable'"]
-            : [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses)
+    {
+        if (replica is { IsDefault: true, Settings: { IsInsecure: true, IsReachable: true } })
+        {
+            yield return Exposure.InsecureWarning;
+        }
+    }
+
+    /// <summary>An open cluster's rolling upgrade stops at its first node, which would refuse all clients.</summary>
+    public override string? Unreadiness(LocalNode node) =>
+        node.Settings is { MustBeSecure: true, Auth.Oidc: null } && node.Default.Users.AreConfirmed
+        && !node.Default.View.Auth.Stored.IsEnabled
+            ? "other machines can reach this node, so it asks for logins, but authentication is off. Set actorcluster.insecure = on, "
+                + "and remove that after 'actorcluster user add root' and 'actorcluster auth enable'"
+            : null;
 
     private static AuthService ServiceOf(Replica replica) =>
-        new(replica, replica.View.Auth, replica.Gate, replica.EtcdHeaders, replica.Settings.Tls, replica.Services.Get<IRevocations>());
+        new(replica, replica.View.Auth, replica.Gate, replica.EtcdHeaders, replica.Settings, replica.Services.Get<IRevocations>());
 }

@@ -17,6 +17,7 @@ internal sealed class AuthKinds : IOperationSet
     public IEnumerable<DeclaredKind> Kinds =>
     [
         new ProtobufKind<Proto.ChangeAuth, AuthOperation>(LogKind.Auth, AuthTranslation.ToCore, CostOf),
+        new HandCodedKind<LogOut>(LogKind.LogOut, LogOut.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Operation operation) => operation switch
@@ -28,6 +29,7 @@ internal sealed class AuthKinds : IOperationSet
         ChangePassword change => new("user.change-password", change.User),
         GrantRole grant => new("user.grant-role", $"{grant.Role} to {grant.User}"),
         RevokeRole revoke => new("user.revoke-role", $"{revoke.Role} from {revoke.User}"),
+        LogOut logOut => new("user.log-out", logOut.User),
         AddRole add => new("role.add", add.Role),
         DeleteRole delete => new("role.delete", delete.Role),
         GrantPermission(var role, var (access, keys)) =>
@@ -44,7 +46,7 @@ internal sealed class AuthKinds : IOperationSet
     private static OperationCost CostOf(AuthOperation operation) => operation switch
     {
         AddUser or AddRole or GrantRole or GrantPermission => Setup with { Heap = GrowthBy(operation) },
-        Enable or Disable or ChangePassword => SteersWork with { Heap = GrowthBy(operation) },
+        Enable or Disable or ChangePassword or LogOut => SteersWork with { Heap = GrowthBy(operation) },
         DeleteUser or DeleteRole or RevokeRole or RevokePermission => FreesSpace,
         _ => throw Undeclared(operation),
     };

@@ -10,6 +10,7 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Routing;
+using ActorCluster.Settings;
 using ActorCluster.Tls;
 using Google.Protobuf;
 using Grpc.Core;
@@ -20,7 +21,7 @@ namespace ActorCluster.Auth;
 
 /// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
 internal sealed class AuthService(
-    IReplica replica, AuthView view, AccessGate gate, ResponseHeaders headers, TlsSettings tls, IRevocations revocations)
+    IReplica replica, AuthView view, AccessGate gate, ResponseHeaders headers, NodeSettings settings, IRevocations revocations)
     : Auth.Wire.Auth.AuthBase
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
@@ -62,10 +63,19 @@ internal sealed class AuthService(
         return new() { Header = await RevokeAsync(ChangeAsync(change, context), context) };
     }
 
-    public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        view.Current.HasDefaultSpaces || gate.Logins.Provider is { GivesDefaultSpaces: true }
-            ? throw WithoutLogins("take the users' default spaces away first, also in auth.oidc.mappings")
+    public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context)
+    {
+        if (settings.RequiresLogins)
+        {
+            throw new GrpcException(GrpcStatusCode.FailedPrecondition, settings.MustBeSecure
+                ? "other machines can reach this node: restart the nodes with actorcluster.insecure = on first"
+                : "single sign-on requires logins: restart the nodes without actorcluster.auth.oidc first");
+        }
+
+        return view.Current.HasDefaultSpaces
+            ? throw WithoutLogins("take the users' default spaces away first")
             : new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
+    }
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
@@ -243,7 +253,7 @@ internal sealed class AuthService(
     {
         var roots = users.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
         if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
-            && tls.Clients is null or { Certificates: ClientCertificates.None })
+            && settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
         {
             throw new GrpcException(
                 GrpcStatusCode.FailedPrecondition,

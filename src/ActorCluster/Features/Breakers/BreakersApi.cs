@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core;
+using ActorCluster.Core.Auth;
 using ActorCluster.Http;
 using ActorCluster.Peers;
 using ActorCluster.Routing;
@@ -15,7 +16,7 @@ internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, Ac
 {
     public static void Declare(HttpRoutes<BreakersApi> web)
     {
-        web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(AnyUser), Audited.No,
+        web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(Needs(KeyAccess.Read, NamedPermissions.Metrics)), Audited.No,
             new("listBreakers", "Lists this node's circuit breakers", typeof(BreakersReply)));
         web.Route("POST", "/v1/breakers/{name}/isolate", api => api.IsolateAsync, Local(Root), Audited.BesideLog("breaker.isolate"),
             new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)));

@@ -66,10 +66,6 @@ internal sealed class SagasFeature : ServedFeature
         if (replica.IsDefault)
         {
             scope.OnStop(replica.Node.Services.Get<HttpClient>().Dispose);
-            foreach (var name in registry.All.Where(each => each.TrustsInput).Select(each => each.Name).Distinct())
-            {
-                log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
-            }
         }
     }
 

@@ -11,10 +11,10 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Services;
 
 /// <summary>
-/// Keeps the contracts of one space's services, for any user of that space. A service that serves only named spaces has its client in the
-/// default one, where it may lack every permission. It has routes of its own, and can replace only a contract that its user has recorded.
+/// Keeps the contracts of one space's services. A contract is open to the user who has recorded it, and to those who may see its service.
+/// A service that serves only named spaces has its client in the default one, where it may lack every permission. It has routes of its own.
 /// </summary>
-internal sealed class ContractsApi(string space, ServiceLog log)
+internal sealed class ContractsApi(ServiceLog log)
 {
     public static void Declare(HttpRoutes<ContractsApi> web)
     {
@@ -41,13 +41,39 @@ internal sealed class ContractsApi(string space, ServiceLog log)
             new("recordSharedContract", "Stores that service's next contract", typeof(ServiceAccepted), typeof(StoredContract)));
     }
 
-    private Task<RecordedContract> ReadAsync(HttpContext context) =>
-        log.AskAsync<RecordedContract>(new ContractQuery(context.RouteValue("service")), Consistency.Linearizable, context.RequestAborted);
+    /// <returns>Null after a denial.</returns>
+    private async Task<RecordedContract?> ReadAsync(HttpContext context)
+    {
+        var query = new ContractQuery(context.RouteValue("service"));
+        var stored = await log.AskAsync<RecordedContract>(query, Consistency.Linearizable, context.RequestAborted);
+        var caller = context.Features.Get<Caller>();
+        if (caller is null || await IsOpenToAsync(caller, stored, context.RequestAborted))
+        {
+            return stored;
+        }
+
+        var denial = $"permission denied: {caller.Login.User} needs read permission for '{ServiceVisibility.Prefix}{stored.Service}'";
+        await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, Client.ErrorCodes.PermissionDenied, denial);
+        return null;
+    }
+
+    private async Task<bool> IsOpenToAsync(Caller caller, RecordedContract stored, CancellationToken cancellation)
+    {
+        if (stored.Version == 0 || stored.User == caller.Login.User)
+        {
+            return true;
+        }
+
+        var owned = await log.AskAsync<OwnedNames>(new OwnedNamesQuery(ServicesApi.MaxListedNames), Consistency.Local, cancellation);
+        return new Viewer(caller.Grants).MaySee(stored.Service, owned.ByService.GetValueOrDefault(stored.Service) ?? []);
+    }
 
     private async Task ShowAsync(HttpContext context)
     {
-        var stored = await ReadAsync(context);
-        await HttpReplies.WriteAsync(context, new StoredContract(stored.Version, stored.History));
+        if (await ReadAsync(context) is { } stored)
+        {
+            await HttpReplies.WriteAsync(context, new StoredContract(stored.Version, stored.History));
+        }
     }
 
     private async Task RecordAsync(HttpContext context)
@@ -58,17 +84,12 @@ internal sealed class ContractsApi(string space, ServiceLog log)
             throw new BadRequestException($"give a version, and a history of 1 to {ServiceContracts.MaxHistoryLength} characters");
         }
 
-        var stored = await ReadAsync(context);
-        var caller = context.Features.Get<Caller>();
-        var user = caller?.Login.User ?? "";
-        var isStranger = space == Space.Default && caller is { Grants.IsRoot: false } && !caller.MayUse(Space.Default);
-        if (isStranger && next.Version > 1 && stored.User != user)
+        if (await ReadAsync(context) is not { } stored)
         {
-            var denial = $"{user} has no permission in space '{space}', and another user has recorded the contract of '{stored.Service}'";
-            await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, Client.ErrorCodes.PermissionDenied, denial);
             return;
         }
 
+        var user = context.Features.Get<Caller>()?.Login.User ?? "";
         await log.ExecuteAsync(new RecordContract(new(stored.Service, next.Version, next.History, user)), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ServiceAccepted(stored.Service));
     }

@@ -51,7 +51,11 @@ internal static class ServiceMonitoring
         var concerns = Concern.FirstFew(
             named.SelectMany(service => ServiceWarnings.Of(service, withCauses).Zip(
                 ServiceWarnings.Of(service, withCauses: true),
-                (text, detailed) => new Concern(text, View, IsSevere: service.State == ServiceState.Down) { Detailed = detailed })),
+                (text, detailed) => new Concern(text, View, IsSevere: service.State == ServiceState.Down)
+                {
+                    Detailed = detailed,
+                    Resource = service.Id.Space == space ? ServiceVisibility.Prefix + service.Id.Name : null,
+                })),
             more => new($"services have {PlainText.Count(more, "more problem", "more problems")}: see 'actorcluster service list'", View));
         if (!withCauses && others.Exists(service => ServiceWarnings.Of(service, withCauses: false).Count > 0))
         {

@@ -19,7 +19,7 @@ namespace ActorCluster.Services;
 /// <param name="gate">Knows what a caller may see.</param>
 internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog registry, ServiceBoard board, AccessGate gate)
 {
-    private const int MaxListedNames = 100;
+    public const int MaxListedNames = 100;
 
     public static void Declare(HttpRoutes<ServicesApi> web)
     {
@@ -48,13 +48,15 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
     {
         var withCauses = !gate.HidesSpaceDetails(context);
         var owned = await own.AskAsync<OwnedNames>(new OwnedNamesQuery(MaxListedNames), Consistency.Local, context.RequestAborted);
-        var known = ServiceMonitoring.ShownTo(new(gate.GrantsOf(context)), space, board.All).ToList();
+        var viewer = new Viewer(gate.GrantsOf(context));
+        var known = ServiceMonitoring.ShownTo(viewer, space, board.All).ToList();
 
         // These have never finished a start, or serve this space from another one.
         var owners = owned.ByService.Keys.Select(name => new ServiceId(space, name)).Except(known.Select(each => each.Id));
         var replies =
             from service in known.Concat(owners.Select(id => new KnownService(id, Instances: [], WithoutWorkMs: 0)))
             let names = service.Id.Space == space ? owned.ByService.GetValueOrDefault(service.Id.Name) ?? [] : []
+            where viewer.Monitors || viewer.MaySee(service.Id.Name, names)
             select new ServiceReply(
                 service.Id.Name, service.Id.Space, Words.Of(service.State),
                 [.. service.Instances.Select(instance => ReplyOf(instance, withCauses))], [.. names.Select(name => $"{name}")],

@@ -38,8 +38,8 @@ internal sealed class ServicesFeature : ServedFeature
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
-        ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(SpaceOf(replica), replica.ServiceLog)));
-        ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(Space.Default, root.ServiceLog)));
+        ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(replica.ServiceLog)));
+        ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(root.ServiceLog)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }
@@ -52,7 +52,8 @@ internal sealed class ServicesFeature : ServedFeature
         ServiceMonitoring.Concerns(SpaceOf(replica), replica.ServiceBoard.All, replica.Users.ShowsCauses);
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>
-        ServiceMonitoring.ShownTo(viewer, SpaceOf(replica), replica.ServiceBoard.All).Any() ? ["services"] : [];
+        ServiceMonitoring.ShownTo(viewer, SpaceOf(replica), replica.ServiceBoard.All)
+            .Any(service => viewer.Monitors || viewer.MaySee(service.Id.Name, names: [])) ? ["services"] : [];
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         ServiceMonitoring.Metrics(() => ServiceMonitoring.ShownTo(Viewer.Unrestricted, SpaceOf(replica), replica.ServiceBoard.All));

@@ -69,6 +69,9 @@ public sealed record NodeSettings
 
     internal bool HoldsLogFormat { get; init; }
 
+    /// <summary>See <see cref="Exposure"/>.</summary>
+    internal bool IsInsecure { get; init; }
+
     /// <summary>The address of a trace, with <c>{traceId}</c> for its ID; empty for none.</summary>
     internal string TraceUrl { get; init; } = "";
 

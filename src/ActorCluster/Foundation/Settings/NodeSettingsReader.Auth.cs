@@ -1,7 +1,10 @@
 namespace ActorCluster.Settings;
 
 /// <summary>How this node checks callers. Users and roles are in the log.</summary>
-internal sealed record AuthSettings(TimeSpan TokenTtl, int BcryptCost, IReadOnlyList<string> TrustedOrigins, OidcSettings? Oidc = null);
+internal sealed record AuthSettings(TimeSpan TokenTtl, int BcryptCost, IReadOnlyList<string> TrustedOrigins, OidcSettings? Oidc = null)
+{
+    public IReadOnlyList<string> AllowedHosts { get; init; } = [];
+}
 
 /// <content>The section <c>auth</c>.</content>
 internal static partial class NodeSettingsReader
@@ -21,10 +24,19 @@ internal static partial class NodeSettingsReader
             }
         }
 
+        var hosts = reader.Texts("allowed-hosts");
+        foreach (var host in hosts.Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown))
+        {
+            reader.Refuse("allowed-hosts", host, "must be host names without a port, such as shop.example.com");
+        }
+
         return new(
             reader.Duration("token-ttl", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
             reader.Integer("bcrypt-cost", 4, 16),
             origins,
-            reader.Section("oidc", OidcSettings.Read));
+            reader.Section("oidc", OidcSettings.Read))
+        {
+            AllowedHosts = hosts,
+        };
     }
 }

@@ -55,6 +55,7 @@ internal static partial class NodeSettingsReader
             ReadModels = ReadReadModels(reader.Section("read-models")),
             Log = reader.Section("log", ReadLog),
             ListenHost = ReadListenHost(reader),
+            IsInsecure = reader.Switch("insecure"),
             TrustedClockJump = reader.Duration("trusted-clock-jump", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),
             HoldsLogFormat = reader.Switch("hold-log-format"),
             TraceUrl = reader.Text("trace-url", "must be empty, or an http or https URL that contains {traceId}", IsTraceUrl),

@@ -26,7 +26,7 @@ internal sealed class PageHistory(IPeerCalls peers, AccessGate gate)
         {
             var traffic = Traffic.Of(members.Select(member => member.Requests.ElementAtOrDefault(step)));
             var work = members.Select(member => member.Work.ElementAtOrDefault(step)).FirstOrDefault(sample => sample is not null);
-            points.Add(new(traffic, work?.ShownTo(viewer)));
+            points.Add(new(viewer.Monitors ? traffic : null, work?.ShownTo(viewer)));
         }
 
         return points;

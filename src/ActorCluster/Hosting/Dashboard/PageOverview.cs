@@ -23,6 +23,9 @@ internal sealed class PageOverview(
         var withCauses = !gate.HidesDetails(context);
         var shown = reports.OfType<MemberReport>()
             .Select(report => withCauses ? report : report.WithoutReasons())
+            .Select(report => gate.ShowsBreakers(context) ? report : report with { Breakers = [] })
+            .Select(report => viewer.Monitors ? report : report with { Recent = null, Backups = null })
+            .Select(report => report with { Warnings = viewer.Shown(report.Warnings) })
             .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee).Select(Shown)] });
         var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), clusterConcerns(viewer));
         var rollback = view.Member.Leader is null ? null : formats.Status.Describe();

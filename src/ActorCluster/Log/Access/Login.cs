@@ -4,8 +4,8 @@ using ActorCluster.Core.Spaces;
 namespace ActorCluster.Access;
 
 /// <summary>
-/// A proof of who a caller is. A local user's login ends with the user, with the password, and when authentication is switched off.
-/// A provider's ends with its token.
+/// A proof of who a caller is. A local user's login ends with the user, with the password, by a logout, and when authentication
+/// is switched off. A provider's ends with its token.
 /// </summary>
 internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)
 {
@@ -15,6 +15,9 @@ internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> Token
     /// <summary>A provider's readable name for the user; empty if there is none. It proves nothing, so no check uses it.</summary>
     public string Name { get; init; } = "";
 
+    /// <summary>The number of the cluster's own token that proves it; null for any other proof.</summary>
+    public long? Token { get; init; }
+
     public static Login? Of(string name, AuthState state) =>
         state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
 
@@ -23,7 +26,8 @@ internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> Token
 
     public bool HoldsIn(AuthState state) => Provider is not null
         ? Provider.RolesIn(state).Any()
-        : state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span);
+        : state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span)
+            && !(Token is { } token && user.Revoked.Contains(token));
 
     /// <param name="state">A state in which this login holds.</param>
     public AuthUser AccountIn(AuthState state) => Provider?.Account ?? state.Users[User];

@@ -7,6 +7,9 @@ namespace ActorCluster.Access;
 /// <summary>Permissions for topics, groups and sagas, which have names among the keys, such as <c>+topics/orders</c>.</summary>
 internal static class NamedPermissions
 {
+    /// <summary>Read permission for it shows the metrics, unfiltered.</summary>
+    public const string Metrics = "+metrics";
+
     public static KeyRange SagasOf(string? definition) => definition is null or "" ? AllUnder("+sagas/") : Named($"+sagas/{definition}");
 
     /// <summary>Write permission for it manages the topic of this name with its groups, and the Kafka group of this name.</summary>

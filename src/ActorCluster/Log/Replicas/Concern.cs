@@ -7,7 +7,7 @@ internal sealed record Concern(string Text, string? View = null, bool IsSevere =
 {
     private const int MaxOfOneKind = 5;
 
-    /// <summary>A viewer must be able to <see cref="Viewer.MayRead"/> this name; null if any user may see the line.</summary>
+    /// <summary>A viewer must be able to <see cref="Viewer.MayRead"/> this name; null if only those who monitor see the line.</summary>
     public string? Resource { get; init; }
 
     /// <summary>The text with its cause, which can quote data; null if there is none.</summary>

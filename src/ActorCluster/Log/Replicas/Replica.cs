@@ -35,7 +35,7 @@ internal sealed class Replica : IClientCommands
         {
             SpaceName = Scope.Space,
             KeyCacheBytes = Settings.Store.HeapBytes,
-            Auth = ofDefault is null ? new() : new((ofDefault.View.Auth, Scope.Space!)),
+            Auth = ofDefault is null ? new(requiresLogins: Settings.RequiresLogins) : new((ofDefault.View.Auth, Scope.Space!)),
             Damage = new() { IsRepairable = Settings.Repair.IsAutomatic },
             HeapBudget = node.Heap,
             Buffers = node.Buffers.Join(),
@@ -221,7 +221,7 @@ internal sealed class Replica : IClientCommands
     ];
 
     private IEnumerable<Metric> DefineMetrics() => new LogMetrics(Settings, View, Log.Requests, Log.Hold, Node.Checkup, System.Scheduler)
-        .Define(Metrics.Grpc, Metrics.Http, () => Status().Warnings.Count)
+        .Define(Metrics.Grpc, Metrics.Http, () => Status().Warnings.Count(text => text != Exposure.InsecureWarning))
         .Concat(Node.Features.SelectMany(feature => feature.Metrics(this)));
 
     /// <summary>This is not a termination callback, because Akka.NET does not wait for those.</summary>

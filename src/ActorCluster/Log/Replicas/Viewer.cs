@@ -3,11 +3,16 @@ using ActorCluster.Core.Auth;
 
 namespace ActorCluster.Replicas;
 
-/// <summary>The user of the dashboard, who sees only what they may read.</summary>
+/// <summary>The user of the dashboard or of a list, who sees only what they may read.</summary>
 /// <param name="Grants">Null while authentication is off.</param>
 internal sealed record Viewer(Grants? Grants)
 {
     public static Viewer Unrestricted { get; } = new(Grants: null);
+
+    public static Viewer Anonymous { get; } = new(new Grants(AuthState.Empty, new(default, 0, AuthUser.NoRoles)));
+
+    /// <summary>Whether the viewer may read the metrics, and so the warnings, the breakers and the rates of requests.</summary>
+    public bool Monitors => MayRead(NamedPermissions.Metrics);
 
     /// <param name="resource">A name such as "+topics/orders". One that ends in a slash stands for all names with that prefix.</param>
     public bool MayRead(string resource)
@@ -23,5 +28,10 @@ internal sealed record Viewer(Grants? Grants)
 
     public bool MayReadSome(string prefix) => Grants?.AllowReadingAny(NamedPermissions.AllUnder(prefix)) ?? true;
 
-    public bool MaySee(Concern concern) => concern.Resource is null || MayRead(concern.Resource);
+    public bool MaySee(Concern concern) => Monitors || (concern.Resource is { } resource && MayRead(resource));
+
+    /// <summary>Warnings name topics, groups and services. Other viewers learn only that there are some.</summary>
+    public IReadOnlyList<string> Shown(IReadOnlyList<string> warnings) => Monitors || warnings.Count == 0
+        ? warnings
+        : [$"showing {PlainText.Count(warnings.Count, "warning", "warnings")} needs read permission for '{NamedPermissions.Metrics}'"];
 }

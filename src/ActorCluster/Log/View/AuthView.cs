@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 
@@ -7,12 +8,20 @@ namespace ActorCluster.View;
 
 /// <summary>The users and roles that this node has applied. Written by the state machine's actor, read by any thread.</summary>
 /// <param name="source">For a named space, which follows the default log instead of its own: that log's view, and the space's name.</param>
-internal sealed class AuthView((AuthView View, string Space)? source = null)
+/// <param name="requiresLogins">Shows authentication as on even while the log has it off. Tokens then hold only at this process.</param>
+internal sealed class AuthView((AuthView View, string Space)? source = null, bool requiresLogins = false)
 {
+    private readonly byte[] _ownKey = requiresLogins ? RandomNumberGenerator.GetBytes(AuthRules.TokenKeyBytes) : [];
     private readonly TaskCompletionSource<bool> _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile AppliedAuth _current = new(AuthState.Empty);
+    private volatile AuthState _stored = AuthState.Empty;
+    private AppliedAuth? _current;
 
-    public AppliedAuth Current => source is var (view, space) ? view.Current.Within(space) : _current;
+    public AppliedAuth Current => source is var (view, space) ? view.Current.Within(space) : Own;
+
+    /// <summary>The state as the log has it.</summary>
+    public AuthState Stored => source?.View.Stored ?? _stored;
+
+    private AppliedAuth Own => Volatile.Read(ref _current) ?? LazyInitializer.EnsureInitialized(ref _current, () => Shown(AuthState.Empty));
 
     /// <summary>
     /// Ends when the node has read its disk. True: the users and roles are the newest that it has ever heard of. False: only a leader can
@@ -25,13 +34,16 @@ internal sealed class AuthView((AuthView View, string Space)? source = null)
 
     public void Show(AuthState state)
     {
-        var before = _current;
-        if (!ReferenceEquals(state, before.State))
+        if (!ReferenceEquals(state, _stored))
         {
-            _current = new AppliedAuth(state);
+            var before = Own;
+            Volatile.Write(ref _current, Shown(state));
+            _stored = state;
             before.Replace();
         }
     }
+
+    private AppliedAuth Shown(AuthState state) => new(requiresLogins && !state.IsEnabled ? state with { TokenKey = _ownKey } : state);
 }
 
 /// <summary>One state of users and roles, with what was computed from it.</summary>

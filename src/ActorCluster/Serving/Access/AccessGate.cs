@@ -46,6 +46,9 @@ internal sealed class AccessGate
     /// <inheritdoc cref="NodeUsers.ShowsCauses"/>
     public bool ShowsCauses => _users.ShowsCauses;
 
+    /// <inheritdoc cref="NodeUsers.AreKnown"/>
+    public bool KnowsUsers => _users.AreKnown;
+
     public Passwords Passwords => Logins.Passwords;
 
     public Tokens Tokens => Logins.Tokens;
@@ -70,6 +73,10 @@ internal sealed class AccessGate
 
     /// <summary>The permissions by which a request was admitted; null while authentication is off.</summary>
     public Grants? GrantsOf(HttpContext context) => context.Features.Get<Caller>()?.Grants;
+
+    /// <summary>Breakers belong to the node, so a permission in a named space does not show them.</summary>
+    public bool ShowsBreakers(HttpContext context) => new Viewer(GrantsOf(context)) is var viewer
+        && (_space is null ? viewer.Monitors : viewer.Grants is null or { IsRoot: true });
 
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
     public bool HidesDetails(HttpContext context) =>
@@ -123,24 +130,22 @@ internal sealed class AccessGate
         });
     }
 
-    /// <summary>Which spaces the response to a request may name. The request needs no login, and without one it sees none.</summary>
-    public async ValueTask<Func<string, bool>> SpacesShownToAsync(HttpContext context, X509Certificate2? certificate)
+    /// <summary>The viewer of a request that needs no login, but shows more with one.</summary>
+    public async ValueTask<Viewer> IdentifyViewerAsync(HttpContext context, X509Certificate2? certificate)
     {
-        var auth = _users.Current;
+        var auth = _view.Current;
         if (!Checks(context, auth))
         {
-            var isShown = _users.AreKnown || OwnCaller.HasSent(context);
-            return _ => isShown;
+            return Viewer.Unrestricted;
         }
 
         try
         {
-            var login = await Logins.OfAsync(context, certificate, auth.State);
-            return space => auth.Admits(login, space);
+            return new(auth.GrantsOf(await Logins.OfAsync(context, certificate, auth.State)));
         }
         catch (Exception cause) when (cause is AccessRefusedException or ReadUnavailableException)
         {
-            return _ => false;
+            return Viewer.Anonymous;
         }
     }
 

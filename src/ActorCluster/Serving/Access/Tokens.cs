@@ -14,6 +14,7 @@ namespace ActorCluster.Access;
 /// </summary>
 internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
 {
+    private const int MaxShiftMs = 1000;
     private const int StampAt = HMACSHA256.HashSizeInBytes;
     private const int EndAt = StampAt + sizeof(long);
     private const int UserAt = EndAt + sizeof(long);
@@ -23,13 +24,15 @@ internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
 
     private readonly ConcurrentDictionary<string, Use> _used = new(StringComparer.Ordinal);
     private readonly long _ttlMs = (long)ttl.TotalMilliseconds;
+    private readonly Lock _issuing = new();
+    private long _lastEndMs;
     private int _added;
 
     public string Issue(Login login)
     {
         byte[] token = [.. new byte[UserAt], .. Encoding.UTF8.GetBytes(login.User)];
         BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(StampAt), login.Stamp);
-        BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(EndAt), time.GetUtcNow().ToUnixTimeMilliseconds() + _ttlMs);
+        BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(EndAt), NextEndMs());
         HMACSHA256.HashData(login.TokenKey.Span, token.AsSpan(StampAt), token.AsSpan(0, StampAt));
         return Base64Url.EncodeToString(token);
     }
@@ -54,6 +57,17 @@ internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
         return use.Login;
     }
 
+    /// <summary>A logout names a token by its end, so two logins in one millisecond get different ends.</summary>
+    private long NextEndMs()
+    {
+        var endMs = time.GetUtcNow().ToUnixTimeMilliseconds() + _ttlMs;
+        lock (_issuing)
+        {
+            var isTaken = endMs <= _lastEndMs && _lastEndMs - endMs < MaxShiftMs;
+            return _lastEndMs = isTaken ? _lastEndMs + 1 : endMs;
+        }
+    }
+
     private void ForgetLeastRecent()
     {
         foreach (var old in _used.ToArray().OrderByDescending(used => used.Value.EndMs).Skip(MaxRemembered / 2))
@@ -72,8 +86,9 @@ internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
         }
 
         var stamp = BinaryPrimitives.ReadInt64LittleEndian(bytes[StampAt..]);
-        var login = new Login(Encoding.UTF8.GetString(bytes[UserAt..length]), stamp, state.TokenKey);
-        return new Use(login) { EndMs = BinaryPrimitives.ReadInt64LittleEndian(bytes[EndAt..]) };
+        var endMs = BinaryPrimitives.ReadInt64LittleEndian(bytes[EndAt..]);
+        var login = new Login(Encoding.UTF8.GetString(bytes[UserAt..length]), stamp, state.TokenKey) { Token = endMs };
+        return new Use(login) { EndMs = endMs };
     }
 
     private sealed class Use(Login login)

@@ -5,7 +5,7 @@ namespace ActorCluster.Grpc;
 
 /// <summary>
 /// Reads the <c>:authority</c> of a request. Kestrel resets requests whose authority is no host. etcd takes any, and its clients send URLs and
-/// lists of endpoints. Nothing here needs an authority, so whatever is no host counts as none.
+/// lists of endpoints. Whatever is no host counts as none.
 /// </summary>
 internal sealed class AuthorityEncoding : Encoding
 {

@@ -57,6 +57,9 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
         _ => throw new BadRequestException("the query parameter force must be true or false"),
     };
 
+    private static bool IsShownTo(Viewer viewer, ReadModelReport report) => viewer.Monitors || viewer.MayRead("+queries")
+        || report.Tables.Any(table => viewer.MayRead($"+queries/{table.ToLowerInvariant()}"));
+
     /// <summary>Causes can quote data, and a prefix is a part of keys.</summary>
     private static ReadModelReport WithoutDetails(ReadModelReport report) => report with
     {
@@ -74,6 +77,8 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
             // The server leaves an escaped slash as it came.
             var name = (context.Request.RouteValues["name"] as string)?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
             var all = await controls.AskAsync(move, name, context.RequestAborted);
+            var viewer = new Viewer(gate.GrantsOf(context));
+            all = all with { ReadModels = [.. all.ReadModels.Where(report => IsShownTo(viewer, report))] };
             await HttpReplies.WriteAsync(
                 context, gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
         }

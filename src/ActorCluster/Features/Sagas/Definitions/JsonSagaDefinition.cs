@@ -60,7 +60,7 @@ internal static class JsonSagaDefinition
             var definition = SagaDefinition.Named(Text(root, "name", "the definition")) with { Json = json };
             if (root["runAs"] is not null)
             {
-                definition = definition with { RunAs = Starting.SagaRights.Parse(Text(root, "runAs", "the definition")) };
+                definition = definition.RunningAs(Text(root, "runAs", "the definition"));
             }
 
             if (root["topic"] is not null)

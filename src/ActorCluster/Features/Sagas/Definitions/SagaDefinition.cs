@@ -116,10 +116,6 @@ public sealed partial record SagaDefinition
     /// <summary>See <see cref="Starting.SagaRights"/>; null if the definition does not say.</summary>
     internal string? RunAs { get; init; }
 
-    /// <summary>Whether a starter can choose keys that the saga then uses with the cluster's rights.</summary>
-    internal bool TrustsInput => RunAs is null && Steps.Any(step =>
-        step.Write?.HasChosenKeys == true || step.UndoWrite?.HasChosenKeys == true || step.Child?.Inline?.TrustsInput == true);
-
     /// <summary>How often an action is tried.</summary>
     public int? MaxAttempts { get; private init; }
 
@@ -171,6 +167,11 @@ public sealed partial record SagaDefinition
         Names.Check("topic", topic) is { } rejection
             ? throw new ArgumentException(rejection.Message, nameof(topic))
             : this with { Topic = topic };
+
+    /// <summary>Says whose permissions limit the topics that the saga waits for, and the keys and topics of its children.</summary>
+    /// <param name="runAs"><c>starter</c>, which is the default, <c>role:NAME</c> or <c>cluster</c>.</param>
+    /// <exception cref="FormatException">It is none of these.</exception>
+    public SagaDefinition RunningAs(string runAs) => this with { RunAs = Starting.SagaRights.Parse(runAs) };
 
     /// <summary>Why a saga with this input could not be done to its end, with the place; null where nothing is known to be wrong.</summary>
     /// <param name="input">JSON; null where it is not known yet.</param>

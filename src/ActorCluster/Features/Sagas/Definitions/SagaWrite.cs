@@ -43,9 +43,6 @@ internal sealed class SagaWrite
     /// <summary>The first of its operations is a transaction.</summary>
     public bool HasKeys => _conditions.Count + _changes.Count > 0;
 
-    /// <summary>Whether a key has a placeholder. Starters also choose a saga's ID and its signals.</summary>
-    public bool HasChosenKeys => _keys.Exists(key => key.Contains('{'));
-
     /// <summary>Why an input gives one of its keys no name; null if all have one.</summary>
     public string? ProblemWith(string? input) =>
         _keys.Select(key => SagaTemplate.KeyProblem(key, input)).FirstOrDefault(problem => problem is not null);

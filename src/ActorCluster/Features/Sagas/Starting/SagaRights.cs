@@ -11,7 +11,7 @@ namespace ActorCluster.Sagas.Starting;
 /// <summary>
 /// Whose permissions limit a saga's keys and topics. The identity is fixed in its baseline, and the permissions are looked up at each step.
 /// </summary>
-/// <param name="RunAs">From its definition, or else its parent; null if neither says.</param>
+/// <param name="RunAs">From its definition, or else its parent, or else "starter". Null limits nothing.</param>
 /// <param name="Starter">The user who started it or its topmost parent; null without a login.</param>
 internal readonly record struct SagaRights(string? RunAs, string? Starter)
 {
@@ -30,9 +30,17 @@ internal readonly record struct SagaRights(string? RunAs, string? Starter)
     public static SagaRights Of(SagaState saga) =>
         new((string?)SagaBaseline.Find(saga.Baseline, nameof(RunAs)), (string?)SagaBaseline.Find(saga.Baseline, nameof(Starter)));
 
-    public static SagaRights OfNew(SagaDefinition definition, SagaState? parent) => parent is not null && Of(parent) is var inherited
-        ? inherited with { RunAs = definition.RunAs ?? inherited.RunAs }
-        : new(definition.RunAs, Caller.RequestUser.Value);
+    /// <summary>Without a starter there is nothing to limit, so nothing is recorded.</summary>
+    public static SagaRights OfNew(SagaDefinition definition, SagaState? parent)
+    {
+        if (parent is not null && Of(parent) is var inherited)
+        {
+            return inherited with { RunAs = definition.RunAs ?? inherited.RunAs };
+        }
+
+        var starter = Caller.RequestUser.Value;
+        return new(definition.RunAs ?? (string.IsNullOrEmpty(starter) ? null : OfStarter), starter);
+    }
 
     public void AddTo(JsonObject baseline)
     {

@@ -102,7 +102,11 @@ async function renew(renewal) {
   }
 }
 
-export function logOut() {
+export async function logOut() {
+  const failure = await post('v1/logout', {}, {}).then(() => null, error => error);
+  if (failure && failure.status !== 401 && !confirm(`Your token was not revoked: ${failure.message} Log out of this tab anyway?`)) {
+    return;
+  }
   sessionStorage.removeItem(tokenKey);
   sessionStorage.removeItem(renewalKey);
   location.reload();

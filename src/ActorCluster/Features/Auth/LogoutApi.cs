@@ -1,0 +1,40 @@
+using ActorCluster.Access;
+using ActorCluster.Admission;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Formats;
+using ActorCluster.Http;
+using ActorCluster.Machine;
+using ActorCluster.Routing;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Auth;
+
+/// <summary>Revokes the cluster's own token with which a request is sent.</summary>
+internal sealed class LogoutApi(IReplica log, FormatGate formats, IRevocations revocations)
+{
+    public static void Declare(HttpRoutes<LogoutApi> web) => web.Strict(
+        "POST", "/v1/logout", api => api.LogOutAsync, AccessRule.AnyUser, Audited.ByOperations,
+        new("logOut", "Revokes the token of this request, unless it is a provider's", typeof(LogoutReply)));
+
+    /// <summary>A logout must not end the way back to the previous release, so it asks for no agreement.</summary>
+    private async Task LogOutAsync(HttpContext context)
+    {
+        var login = context.Features.Get<Caller>()?.Login;
+        if (login?.Token is not { } token || !formats.HasAgreedOn(LogFormat.ThatAdded(LogKind.LogOut)))
+        {
+            await HttpReplies.WriteAsync(context, new LogoutReply(IsRevoked: false));
+            return;
+        }
+
+        var operation = WireOperations.Of(new AuthOperation.LogOut(login.User, token));
+        (await log.ExecuteAsync(CommandBytes.Of(operation), context.RequestAborted)).EnsureSuccess();
+        if (await revocations.SpreadAsync(context.RequestAborted) is { } gap)
+        {
+            throw new ReadUnavailableException(gap);
+        }
+
+        await HttpReplies.WriteAsync(context, new LogoutReply(IsRevoked: true));
+    }
+
+    internal sealed record LogoutReply(bool IsRevoked);
+}

@@ -1,0 +1,47 @@
+using System.Net;
+
+namespace ActorCluster.Settings;
+
+/// <summary>
+/// Who can reach a node, and what protects it. A node that other machines can reach needs <c>tls.peers</c> to start, and asks every client
+/// for a login, unless its settings say <c>insecure</c>.
+/// </summary>
+internal static class Exposure
+{
+    public const string InsecureWarning = "this node is insecure: other machines can reach it, and its settings have 'insecure = on'";
+
+    extension(NodeSettings settings)
+    {
+        /// <summary>Whether the node listens beyond the loopback. A host name counts, because its address can change.</summary>
+        public bool IsReachable => settings.ListenHost is { } host
+            ? !IPAddress.IsLoopback(host)
+            : !AddressesOf(settings.Self).All(address => IsLoopback(address.Host));
+
+        public bool MustBeSecure => settings.IsReachable && !settings.IsInsecure;
+
+        /// <summary>Whether the node asks for logins even if the cluster's log has authentication off.</summary>
+        public bool RequiresLogins => settings.MustBeSecure || settings.Auth.Oidc is not null;
+
+        /// <summary>The names and addresses under which the settings know the members.</summary>
+        public IEnumerable<string> MemberHosts => settings.Members.SelectMany(AddressesOf).Select(address => address.Host);
+    }
+
+    /// <summary>Browsers resolve every name under localhost to the loopback, without asking DNS.</summary>
+    public static bool IsLoopback(string host) => IPAddress.TryParse(host, out var address)
+        ? IPAddress.IsLoopback(address)
+        : $".{host.TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+
+    /// <exception cref="SettingsException">Any machine that reaches the node could become its peer.</exception>
+    public static void RequireProtection(NodeSettings settings)
+    {
+        if (settings is { MustBeSecure: true, Tls.Peers: null })
+        {
+            const string Rule = "other machines can reach this node, and could join it without authentication. Give it a certificate, "
+                + "which 'actorcluster init' and 'actorcluster certificates' make, or accept the risk with actorcluster.insecure = on";
+            throw new SettingsException([new SettingsError("actorcluster.tls.peers", null, Rule)]);
+        }
+    }
+
+    private static IEnumerable<HostPort> AddressesOf(MemberSettings member) =>
+        new[] { member.Client, member.Http, member.Remoting, member.Kafka }.OfType<HostPort>();
+}
