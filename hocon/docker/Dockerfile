@@ -12,7 +12,7 @@ COPY hocon/docker/node.conf /etc/actorcluster/node.conf
 
 # A new named volume takes the owner of the folder that it covers.
 RUN ln -s /app/ActorCluster.Server /usr/local/bin/actorcluster \
-    && install -d -o 1654 -g 1654 -m 0700 /var/lib/actorcluster /mnt/backups
+    && install -d -o 1654 -g 1654 -m 0700 /var/lib/actorcluster /mnt/backups /mnt/tls
 
 # The base image's user "app". Kubernetes can only verify that a number is not root.
 USER 1654:1654

@@ -117,7 +117,35 @@ public sealed class TenantSpaceTests(SharedNode node) : DatabaseTest(node)
         await Assert.ThrowsAsync<InvalidOperationException>(() => shop.Projections.GetPositionAsync("invoices"));
     }
 
+    [Fact]
+    public async Task A_projection_of_several_spaces_neither_adds_nor_deletes_rows_that_they_would_share()
+    {
+        await CreateSpacesAsync();
+        var shop = await StartAsync(services => services.AddDbProjection<ShopDb, MixedOrders>("mixed", Topic, "t-*"));
+        await shop.UseAsync(async db =>
+        {
+            db.Add(new Order("kept", "t-b", 1));
+            return await db.SaveChangesAsync();
+        });
+        using var scope = SpaceScope.Enter("t-a");
+
+        var deleting = await Assert.ThrowsAnyAsync<Exception>(() => shop.Projections.RebuildAsync("mixed"));
+        await Cluster.Topics.PublishAsync(Topic, Placed(1));
+        var adding = await Assert.ThrowsAnyAsync<Exception>(() => shop.Projections.WaitAsync("mixed"));
+
+        Assert.All([deleting, adding], refusal => Assert.Contains("model.Entity<Order>().PerSpace()", $"{refusal}"));
+        Assert.Equal("kept", (await shop.UseAsync(db => db.Orders.SingleAsync())).Id);
+    }
+
     private Task CreateSpacesAsync() => Task.WhenAll(Tenants.Select(tenant => Cluster.Spaces.CreateAsync(tenant)));
+
+    private sealed class MixedOrders : IDbProjection<ShopDb>
+    {
+        public Task ApplyAsync(ShopDb db, Event received, CancellationToken cancellationToken) =>
+            db.Orders.AddAsync(new("mixed", SpaceScope.Current!, 1), cancellationToken).AsTask();
+
+        public Task ResetAsync(ShopDb db, CancellationToken cancellationToken) => db.Orders.ExecuteDeleteAsync(cancellationToken);
+    }
 
     private sealed class InvoicesBySpace : IDbProjection<ShopDb>
     {

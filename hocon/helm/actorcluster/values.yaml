@@ -28,11 +28,16 @@ storage:
   # Empty: the default class.
   className: ""
 
+# Lets the pods run without TLS, or with authentication off. Any pod of the Kubernetes cluster can then control this one.
+insecure: false
+
 # For clients and between members. Turning it on or off later needs a restart of all pods at once.
 tls:
   enabled: true
-  # A secret with tls.crt, tls.key and ca.crt. Empty: the chart creates one that is valid for ten years, and keeps it on upgrades.
+  # A secret with tls.crt, tls.key and ca.crt. Empty: the chart creates one that is valid for 820 days, and keeps it on upgrades.
   secret: ""
+  # Raise this number to renew the chart's own certificate. No pod restarts.
+  generation: 1
   # The common name of that certificate; only this name is accepted from other members. Empty: the release's name.
   commonName: ""
   # none or optional. The kubelet's probes have no certificate, so it cannot be required.
@@ -43,19 +48,12 @@ backups:
   volume: {}
   every: 1h
   keep: 24
-  # A backup or manifest on that volume, such as shop-0/20270104T060000Z-8812.manifest. If all pods have empty volumes, the new
-  # cluster starts from it.
-  restore: ""
 
 archive:
   # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX, or a folder from `volumeMounts` that all pods share. Empty: no archive.
   location: ""
   # The path of a key file from `volumeMounts`. Empty: no encryption.
   keyFile: ""
-  # Production's cluster ID from `actorcluster archive list`. A pod with an empty volume ends that cluster for good, and restores it.
-  restore: ""
-  # The time to restore, such as 2027-01-04T06:30:00Z. Empty: the archive's end.
-  time: ""
 
 # The pods start no node, so that you can work on their volumes with kubectl exec.
 maintenance: false

@@ -32,7 +32,8 @@ public static class ActorClusterClientServices
     /// <param name="json">How the application's values are serialized; null: the defaults.</param>
     public static IServiceCollection AddActorClusterClient(this IServiceCollection services, JsonSerializerOptions? json = null) =>
         services.AddActorClusterClient(provider => ClientConfiguration.OfHost(provider.GetService<IConfiguration>()).ToOptions(json))
-            .AddSingleton(new ClientJson(json));
+            .AddSingleton(new ClientJson(json))
+            .AddSingleton(provider => new ClientSpace(ClientConfiguration.OfHost(provider.GetService<IConfiguration>()).Space));
 
     /// <summary>Adds a client of the given nodes.</summary>
     /// <param name="services">The host's services.</param>

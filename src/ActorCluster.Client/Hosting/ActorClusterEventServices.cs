@@ -14,12 +14,15 @@ namespace ActorCluster.Hosting;
 /// <summary>Registers declared events and aggregates. The host's start fails with one message that lists all their mistakes.</summary>
 public static class ActorClusterEventServices
 {
-    /// <summary>Checks a topic's events at startup. A host that has a consumer or an aggregate of the topic does that anyway.</summary>
+    /// <summary>
+    /// Says that the host publishes or reads a topic's events. They are checked at startup, and the topic is among the host's permissions.
+    /// </summary>
     /// <typeparam name="TEvents">The type that has the <see cref="TopicAttribute"/>.</typeparam>
     public static IServiceCollection AddEvents<TEvents>(this IServiceCollection services)
     {
         var topic = DeclaredTopic.Of(typeof(TEvents));
         DeclarationChecks.Add(services, topic, topic?.Mistakes ?? [DeclaredTopic.NotDeclared(typeof(TEvents))]);
+        NeededPermissions.Add(services, (_, needs) => needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic?.Name}"));
         return services;
     }
 

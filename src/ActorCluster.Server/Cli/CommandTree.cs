@@ -7,6 +7,7 @@ using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Cli.Keys;
 using ActorCluster.Server.Cli.Sagas;
+using ActorCluster.Server.Cli.Security;
 using ActorCluster.Server.Cli.Workflows;
 using ActorCluster.Server.Terminal;
 
@@ -40,6 +41,7 @@ internal static class CommandTree
         ["user"] = UserCommand.Create,
         ["role"] = RoleCommand.Create,
         ["auth"] = AuthCommand.Create,
+        ["certificates"] = SecurityCommands.Certificates,
         ["audit"] = AuditCommand.Create,
         ["publish"] = PublishCommand.Create,
         ["subscribe"] = SubscribeCommand.Create,

@@ -26,14 +26,15 @@ internal static class NodeCommand
         return command.Running((parsed, _) =>
         {
             var self = NodeEnvironment.OfProcess.NameOr(parsed.GetValue(name));
-            var given = Settings(parsed.GetValue(config)!, parsed.GetValue(data), parsed.GetValue(join), parsed.GetValue(settings) ?? []);
+            var file = ConfigFile.Load(parsed.GetValue(config)!);
+            var given = Settings(file, parsed.GetValue(data), parsed.GetValue(join), parsed.GetValue(settings) ?? []);
             return NodeHost.RunAsync(NodeEnvironment.OfProcess.WithMembers(given, self), self, parsed.GetValue(stopWithInput));
         });
     }
 
-    internal static Config Settings(string file, string? data, string? join, IReadOnlyList<string> settings)
+    internal static Config Settings(Config file, string? data, string? join, IReadOnlyList<string> settings)
     {
-        var config = WithData(ConfigFile.Load(file), data);
+        var config = WithData(file, data);
         if (join is not null) config = Assign("actorcluster.join", $"[{string.Join(", ", join.Split(',', StringSplitOptions.TrimEntries).Select(ConfigFile.Quote))}]").WithFallback(config);
         foreach (var setting in settings)
         {

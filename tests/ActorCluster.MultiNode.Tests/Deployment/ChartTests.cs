@@ -13,7 +13,7 @@ public sealed class ChartTests
           actorcluster.keys.keep-revisions = 1000
           actorcluster.sagas.keep-ended = 30d
         tls: {clientCertificates: optional}
-        backups: {volume: {persistentVolumeClaim: {claimName: backups}}, restore: last.backup}
+        backups: {volume: {persistentVolumeClaim: {claimName: backups}}}
         kafka: {enabled: true}
         nodeSelector: {disk: ssd}
         tolerations: [{key: storage, operator: Exists}]
@@ -52,7 +52,12 @@ public sealed class ChartTests
         await api.Helm("uninstall", "shop").OutputAsync();
         await api.Helm("install", "shop", later).OutputAsync();
         Assert.Equal(certificates, await CertificatesAsync());
-        await api.Helm("install", new string('a', 52), later, "--set", "tls.enabled=false,storage.className=fast").OutputAsync();
+        var authority = await api.Kubectl("get", "secret", "shop-tls", "-o", "jsonpath={.data.ca\\.crt}").OutputAsync();
+        await api.Helm("upgrade", "shop", later, "--reuse-values", "--set", "tls.generation=2").OutputAsync();
+        Assert.NotEqual(certificates, await CertificatesAsync());
+        Assert.Contains(authority, await CertificatesAsync());
+        await api.Helm("install", new string('a', 52), later, "--set", "tls.enabled=false,insecure=true,storage.className=fast")
+            .OutputAsync();
         await api.Helm("install", "own", later, "--set", "tls.secret=issued").OutputAsync();
         Assert.DoesNotContain("own-tls", await api.Kubectl("get", "secrets", "-o", "name").OutputAsync());
 
@@ -64,9 +69,9 @@ public sealed class ChartTests
     [InlineData("shop", "replica=3", "replica")]
     [InlineData("shop", "replicas=0", "replicas")]
     [InlineData("shop", "tls.clientCertificates=required", "clientCertificates")]
-    [InlineData("shop", "backups.restore=last.backup", "needs backups.volume")]
-    [InlineData("shop", "archive.restore=9b27d0c4e6a1f358", "needs archive.location")]
-    [InlineData("shop", "archive.location=/mnt/archive,archive.restore=latest", "restore")]
+    [InlineData("shop", "backups.restore=last.backup", "A restore is a command")]
+    [InlineData("shop", "archive.restore=9b27d0c4e6a1f358", "A restore is a command")]
+    [InlineData("shop", "tls.enabled=false", "insecure=true")]
     [InlineData("shop.eu", "replicas=3", "The release's name")]
     public async Task Values_with_which_no_cluster_would_serve_are_refused(string release, string value, string error)
     {

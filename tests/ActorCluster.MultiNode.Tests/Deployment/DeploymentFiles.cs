@@ -15,6 +15,17 @@ internal static class DeploymentFiles
     public static string Instruction(string kind) => File.ReadLines(PathOf("docker/Dockerfile"))
         .Last(line => line.StartsWith($"{kind} ", StringComparison.Ordinal))[(kind.Length + 1)..];
 
+    /// <summary>The words of the first command with this beginning that a page under "operations" shows, up to the line's end.</summary>
+    public static string[] Documented(string page, string beginning)
+    {
+        var line = File.ReadLines(Manual.PathOf($"operations/{page}")).First(each => each.Contains(beginning) && !each.Contains('`'));
+        return line[line.IndexOf(beginning, StringComparison.Ordinal)..].Split(' ');
+    }
+
+    /// <summary>The password that <c>init</c> has printed; null if it has made none.</summary>
+    public static string? PasswordIn(string output) =>
+        output.Split('\n').SingleOrDefault(line => line.Contains("shown only now"))?.Split(' ')[^1];
+
     /// <summary>Runs a program that must succeed, and returns its output.</summary>
     public static async Task<string> OutputAsync(this ProcessStartInfo start, string input = "")
     {

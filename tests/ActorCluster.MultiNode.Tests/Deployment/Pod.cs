@@ -28,21 +28,13 @@ internal sealed class Pod(string name, int slot, RenderedChart chart, Sandbox sa
 
     public string Log => $"{_earlierLogs}{_container?.Log}";
 
-    public async Task StartAsync()
-    {
-        foreach (var init in chart.Pod["initContainers"]?.AsArray() ?? [])
-        {
-            await CommandIn(init!, WordsOf(init!["command"]!)).OutputAsync();
-        }
-
-        _container = new BackgroundProcess(CommandIn(chart.Container, WordsOf(chart.Container["command"]!)));
-    }
+    public void Start() => _container = new BackgroundProcess(CommandIn(chart.Container, WordsOf(chart.Container["command"]!)));
 
     public async Task RestartContainerAsync()
     {
         await _container!.DisposeAsync();
         _earlierLogs = Log;
-        _container = new BackgroundProcess(CommandIn(chart.Container, WordsOf(chart.Container["command"]!)));
+        Start();
     }
 
     /// <summary>Like <c>kubectl exec</c>.</summary>

@@ -14,7 +14,7 @@ namespace ActorCluster.MultiNode.Tests.Deployment;
 /// <summary>Plays Kubernetes for the rendered chart: volumes, DNS and probes, and a new IP address for each new pod.</summary>
 internal sealed class PodCluster : IAsyncDisposable
 {
-    private const int Addresses = 10;
+    private const int Addresses = 12;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-pods-").FullName;
@@ -42,6 +42,28 @@ internal sealed class PodCluster : IAsyncDisposable
         Assert.True((bool?)_chart.Find("Service", $"{_chart.StatefulSet["serviceName"]}")["spec"]!["publishNotReadyAddresses"]);
     }
 
+    /// <summary>The password of root.</summary>
+    public string Password { get; private set; } = "";
+
+    /// <summary>Creates the pods of a new cluster, and runs the manual's command in the first.</summary>
+    public async Task InstallAsync(params int[] ordinals)
+    {
+        await CreateAsync(ordinals);
+        await WhenProbeSucceedsAsync("startupProbe", ordinals);
+        PublishNames();
+        Assert.False(await ProbeAsync("readinessProbe", this[0]));
+        var printed = await this[0].ExecAsync(DeploymentFiles.Documented("kubernetes.md", "actorcluster init"));
+        Password = DeploymentFiles.PasswordIn(printed) ?? "";
+        await WhenReadyAsync(ordinals);
+    }
+
+    /// <summary>Runs <c>actorcluster</c> as root in the first pod.</summary>
+    public Task<string> RunAsRootAsync(params string[] arguments) =>
+        this[0].ExecAsync(["env", "ACTORCLUSTER_USER=root", $"ACTORCLUSTER_PASSWORD={Password}", "actorcluster", .. arguments]);
+
+    /// <summary>Connects to a pod's remoting port with the certificate of another authority.</summary>
+    public Task AssertRefusesForeignPeerAsync(Pod pod) => ForeignPeer.AssertIsRefusedAsync(_network, pod.Slot, "shop", () => pod.Log);
+
     /// <summary>Creates pods, publishes their names once they run, and waits until they are ready.</summary>
     public async Task StartAsync(params int[] ordinals)
     {
@@ -63,7 +85,7 @@ internal sealed class PodCluster : IAsyncDisposable
             sandbox.Resolve(_names.Where(known => known.Host != NameOf(pod).Host).Append(NameOf(pod)));
         }
 
-        await Task.WhenAll(ordinals.Select(ordinal => this[ordinal].StartAsync()));
+        Array.ForEach(ordinals, ordinal => this[ordinal].Start());
     }
 
     public void PublishNames()
@@ -125,7 +147,7 @@ internal sealed class PodCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A client of the service whose connections go to one pod. It trusts only the chart's authority.</summary>
+    /// <summary>Root's client of the service, whose connections go to one pod. It trusts only the chart's authority.</summary>
     public HttpClient ClientAt(Pod pod)
     {
         var handler = HandlerFor(pod);
@@ -135,7 +157,9 @@ internal sealed class PodCluster : IAsyncDisposable
             RevocationMode = X509RevocationMode.NoCheck,
             CustomTrustStore = { X509Certificate2.CreateFromPem(Decode(_secret!["data"]!["ca.crt"])) },
         };
-        return new HttpClient(handler) { BaseAddress = new Uri("https://shop.sales.svc:2379"), Timeout = TimeSpan.FromSeconds(20) };
+        var http = new HttpClient(handler) { BaseAddress = new Uri("https://shop.sales.svc:2379"), Timeout = TimeSpan.FromSeconds(20) };
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"root:{Password}")));
+        return http;
     }
 
     public Task UntilAsync(string what, Func<bool> condition) => UntilAsync(what, () => Task.FromResult(condition()));

@@ -14,10 +14,16 @@ public sealed class PodTests
     {
         await using var cluster = new PodCluster();
         await cluster.RenderAsync("backups.every=20s", "settings=actorcluster.auth.bcrypt-cost = 4");
-        await cluster.StartAsync(0, 1, 2);
-        await cluster[0].ExecAsync("env", $"ACTORCLUSTER_NEW_PASSWORD={ServiceWriter.Password}", "actorcluster", "user", "add", "root");
-        await cluster[0].ExecAsync("actorcluster", "auth", "enable");
-        await using var writer = new ServiceWriter(cluster, logsIn: true);
+        await cluster.InstallAsync(0, 1, 2);
+        using (var anonymous = cluster.ClientAt(cluster[1]))
+        {
+            anonymous.DefaultRequestHeaders.Authorization = null;
+            using var response = await anonymous.PostAsync("/v1/topics/orders/events", new StringContent("1"));
+            Assert.Equal(System.Net.HttpStatusCode.Unauthorized, response.StatusCode);
+        }
+
+        await cluster.AssertRefusesForeignPeerAsync(cluster[1]);
+        await using var writer = new ServiceWriter(cluster);
         var founders = await VotersAsync(cluster, 3);
 
         foreach (var ordinal in new[] { 2, 1, 0 })
@@ -49,7 +55,7 @@ public sealed class PodTests
     {
         await using var cluster = new PodCluster();
         await cluster.RenderAsync("replicas=1", "kafka.enabled=true");
-        await cluster.StartAsync(0);
+        await cluster.InstallAsync(0);
         await using var writer = new ServiceWriter(cluster);
         await writer.WhenWritingAsync();
 
@@ -69,7 +75,7 @@ public sealed class PodTests
 
         cluster.PublishNames();
         await cluster.WhenReadyAsync(0);
-        await cluster[0].ExecAsync("actorcluster", "shared", "flag", "enable", "seen");
+        await cluster.RunAsRootAsync("shared", "flag", "enable", "seen");
         using var other = cluster.ClientAt(cluster[1]);
         await cluster.UntilAsync("the flag arrives", async () => (await other.GetStringAsync("/v1/shared")).Contains("seen"));
         await writer.AssertNothingIsLostAsync();
@@ -80,7 +86,7 @@ public sealed class PodTests
     {
         await using var cluster = new PodCluster();
         await cluster.RenderAsync("settings=actorcluster.repair.join-timeout = 5s");
-        await cluster.StartAsync(0, 1, 2);
+        await cluster.InstallAsync(0, 1, 2);
         await using var writer = new ServiceWriter(cluster);
         await writer.WhenWritingAsync();
         await writer.AssertNothingIsLostAsync();
@@ -104,13 +110,9 @@ public sealed class PodTests
         await cluster.CreateAsync(2);
         await cluster[2].ExecAsync("actorcluster snapshot salvage /mnt/backups/last.backup --from /var/lib/actorcluster/shop-2".Split(' '));
         await Task.WhenAll(Enumerable.Range(0, 3).Select(ordinal => cluster.DeleteAsync(ordinal, withVolume: true)));
-        await cluster.RenderAsync("backups.restore=last.backup");
-        await cluster.StartAsync(0, 1, 2);
+        var restore = DeploymentFiles.Documented("kubernetes.md", "actorcluster snapshot restore");
+        await RestoreAsync(cluster, restore.Select(word => word.EndsWith(".manifest") ? "/mnt/backups/last.backup" : word));
         await writer.AssertNothingIsLostAsync();
-
-        // The value is still set, and must not keep a pod with data from starting.
-        await cluster.DeleteAsync(1);
-        await cluster.StartAsync(1);
     }
 
     [FactNeeding("helm", "kubectl", "ip", "mount")]
@@ -119,16 +121,17 @@ public sealed class PodTests
         const string Location = "/mnt/backups/archive";
         await using var cluster = new PodCluster();
         await cluster.RenderAsync($"archive.location={Location}");
-        await cluster.StartAsync(0, 1, 2);
-        await cluster[0].ExecAsync("actorcluster", "kv", "put", "order", "paid");
+        await cluster.InstallAsync(0, 1, 2);
+        await cluster.RunAsRootAsync("kv", "put", "order", "paid");
         var first = await ProductionAsync();
         await Task.WhenAll(cluster.Pods.Select(pod => pod.TerminateAsync()));
         await Task.WhenAll(Enumerable.Range(0, 3).Select(ordinal => cluster.DeleteAsync(ordinal, withVolume: true)));
 
-        await cluster.RenderAsync($"archive.location={Location}", $"archive.restore={first}");
-        await cluster.StartAsync(0, 1, 2);
+        var restore = DeploymentFiles.Documented("kubernetes.md", "actorcluster archive restore")
+            .Select(word => word.Replace("s3://BUCKET/PREFIX", Location).Replace("9b27d0c4e6a1f358", first));
+        await RestoreAsync(cluster, restore, $"archive.location={Location}");
 
-        Assert.Contains("paid", await cluster[0].ExecAsync("actorcluster", "kv", "get", "order"));
+        Assert.Contains("paid", await cluster.RunAsRootAsync("kv", "get", "order"));
         await cluster.UntilAsync("the new cluster is production", async () => await ProductionAsync() != first);
 
         async Task<string> ProductionAsync()
@@ -137,6 +140,21 @@ public sealed class PodTests
             return (await Eventually.GetAsync("the archive has a record", async () =>
                 await Production.ReadAsync(store, default) is { IsKnown: true } known ? known : null)).Cluster;
         }
+    }
+
+    /// <summary>Runs a command in pods that start no node, and then replaces those.</summary>
+    private static async Task RestoreAsync(PodCluster cluster, IEnumerable<string> command, params string[] values)
+    {
+        await cluster.RenderAsync([.. values, "maintenance=true"]);
+        await cluster.CreateAsync(0, 1, 2);
+        for (var ordinal = 0; ordinal < 3; ordinal++)
+        {
+            await cluster[ordinal].ExecAsync(command);
+            await cluster.DeleteAsync(ordinal);
+        }
+
+        await cluster.RenderAsync(values);
+        await cluster.StartAsync(0, 1, 2);
     }
 
     /// <summary>Waits until the cluster has this number of members, all of them voters.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -10,18 +9,15 @@ namespace ActorCluster.MultiNode.Tests.Deployment;
 /// <summary>Writes keys through the ready pods in turn, and remembers those that were acknowledged.</summary>
 internal sealed class ServiceWriter : IAsyncDisposable
 {
-    public const string Password = "secret";
-
     private readonly PodCluster _cluster;
     private readonly PeriodicTimer _pace = new(TimeSpan.FromMilliseconds(200));
     private readonly ConcurrentQueue<string> _acknowledged = new();
-    private readonly bool _logsIn;
     private readonly Task _writing;
     private string _lastFailure = "";
 
-    public ServiceWriter(PodCluster cluster, bool logsIn = false)
+    public ServiceWriter(PodCluster cluster)
     {
-        (_cluster, _logsIn) = (cluster, logsIn);
+        _cluster = cluster;
         _writing = WriteAsync();
     }
 
@@ -69,7 +65,6 @@ internal sealed class ServiceWriter : IAsyncDisposable
     private async Task<JsonNode?> CallAsync(Pod pod, string method, object request)
     {
         using var http = _cluster.ClientAt(pod);
-        http.DefaultRequestHeaders.Authorization = _logsIn ? new AuthenticationHeaderValue("Basic", Base64($"root:{Password}")) : null;
         try
         {
             using var response = await http.PostAsJsonAsync($"/v3/kv/{method}", request);

@@ -149,7 +149,7 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     private static string Settings(IEnumerable<FaultNode> named, string settings)
     {
         var lines = named.Select(node => $$"""{{node.Name}} { client = "{{node.Client}}", http = "{{node.Http}}", remoting = "{{node.Remoting}}" }""");
-        return $"actorcluster.members {{\n{string.Join('\n', lines)}\n}}\n{settings}";
+        return $"actorcluster.members {{\n{string.Join('\n', lines)}\n}}\nactorcluster.insecure = on\n{settings}";
     }
 
     private static RunningNode[] OnLoopback(int count)

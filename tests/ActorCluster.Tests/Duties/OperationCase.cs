@@ -231,6 +231,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         .. "ADD_USER ADD_ROLE GRANT_ROLE GRANT_PERMISSION".Split().Select(kind => new OperationCase(Data, Auth(kind))),
         .. "ENABLE DISABLE CHANGE_PASSWORD REVOKE_PERMISSION REVOKE_ROLE DELETE_ROLE DELETE_USER".Split()
             .Select(kind => new OperationCase(Nothing, Auth(kind))),
+        new(Nothing, WireOperations.Of(new Core.Auth.AuthOperation.LogOut("u", Token: 1))),
     ];
 
     private static OperationCase[] OfCluster() =>

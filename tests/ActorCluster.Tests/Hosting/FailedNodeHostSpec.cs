@@ -24,7 +24,7 @@ public sealed class FailedNodeHostSpec : IDisposable
         await using var app = Build();
         await app.Services.GetRequiredService<ClusterNode>().WhenTerminated.WaitAsync(LocalCluster.Patience);
 
-        app.MapActorCluster();
+        app.MapActorCluster().AllowAnonymous();
         await app.RunAsync().WaitAsync(LocalCluster.Patience);
 
         Assert.Equal(1, Environment.ExitCode);

@@ -72,7 +72,7 @@ public sealed class HostSpec : IDisposable
         var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default", "None"]);
         builder.Services.AddSingleton(host.Services.GetRequiredService<HostedNode>());
         await using var web = builder.Build();
-        web.MapActorCluster();
+        web.MapActorCluster().AllowAnonymous();
         await web.StartAsync();
         using var http = new HttpClient();
         var waiting = http.PostAsync($"{web.Urls.Single()}/cluster/v1/sagas?wait=5m", new StringContent("""{"definition":"slow"}"""));

@@ -123,7 +123,7 @@ public sealed class MiddlewareSpec : IAsyncLifetime
         _builder.Services.AddActorCluster();
         _web = _builder.Build();
         use(_web);
-        _web.MapActorCluster();
+        _web.MapActorCluster().AllowAnonymous();
         await _web.StartAsync();
         await _web.Services.GetRequiredService<ClusterNode>().WhenServing;
         _http.BaseAddress = new Uri(_web.Urls.Single());

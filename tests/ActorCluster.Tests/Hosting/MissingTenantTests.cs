@@ -78,15 +78,28 @@ public sealed class MissingTenantTests
     }
 
     [Fact]
-    public async Task A_host_that_serves_only_tenants_warns_once_of_a_call_without_a_scope()
+    public async Task A_host_that_serves_a_pattern_refuses_a_call_without_a_scope_and_shared_data_in_a_tenants_scope()
     {
-        await using var host = await StartAsync(services => services.AddConsumer<Counter>("payments", "count", on => on.Spaces = "t-*"));
+        await using var host = await StartAsync(services => services
+            .AddConsumer<Counter>("payments", "count", on => on.Spaces = "t-*").AddConsumer<Counter>("payments", "own"));
         await host.Cluster.Spaces.CreateAsync("t-a");
-        Assert.DoesNotContain(_log.Lines, line => line.Contains("without a SpaceScope"));
+        var refusal = await Assert.ThrowsAnyAsync<InvalidOperationException>(() => host.Cluster.Keys.PutAsync("k", "1"));
+        Assert.Contains("needs a SpaceScope", refusal.Message);
+        var whole = host.Cluster.InSpace("default");
+        Assert.Null(await whole.Keys.GetAsync("k"));
 
-        await host.Cluster.Keys.PutAsync("k", "1");
-        await host.Cluster.Keys.PutAsync("k", "2");
-        Assert.Single(_log.Lines, line => line.Contains("without a SpaceScope"));
+        using var scope = SpaceScope.Enter("t-a");
+        Func<Task>[] calls =
+        [
+            () => host.Cluster.Registers.SetIfNewAsync("owner", "ann"),
+            () => host.Cluster.Registers.GetAsync("owner"),
+            () => host.Cluster.Shared.Set("online").AddAsync("ann"),
+        ];
+        await Assert.AllAsync(calls, async call =>
+            Assert.Contains("InSpace(\"default\")", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message));
+        await whole.Registers.SetIfNewAsync("owner", "bob");
+        Assert.Equal("bob", $"{(await whole.Registers.GetAsync("owner")).Value}");
+        Assert.Equal(["bob"], (await whole.Shared.Set("online").AddAsync("bob")).Value);
     }
 
     [Fact]

@@ -130,6 +130,7 @@ internal sealed class SeededCluster
             actorcluster {
               cluster-name = "seeded"
               data-directory = "/nowhere"
+              insecure = on
               members { {{string.Join("\n", members)}} }
               log.level = WARNING
               requests.timeout = 2s

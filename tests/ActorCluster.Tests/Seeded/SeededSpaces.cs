@@ -107,6 +107,7 @@ internal sealed class SeededSpaces : IDisposable
         actorcluster {
           cluster-name = "seeded"
           data-directory = {{HoconWriter.Quote(_folder.FullName)}}
+          insecure = on
           members { {{string.Join("\n", names.Select(Member))}} }
           log.level = WARNING
           requests.timeout = 2s

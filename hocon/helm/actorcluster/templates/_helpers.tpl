@@ -31,7 +31,7 @@ labels:
 {{ .Values.tls.secret | default (printf "%s-tls" .Release.Name) }}
 {{- end }}
 
-{{/* The fields that the node's container shares with the one that restores a backup. */}}
+{{/* The fields of the node's container that are the same during maintenance. */}}
 {{- define "actorcluster.container" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -51,6 +51,11 @@ env:
       fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
   - name: ACTORCLUSTER_MEMBERS
     value: {{ include "actorcluster.members" . }}
+  {{- /* A pod of an earlier release reads the new settings file if it restarts, and would refuse this key there. */}}
+  {{- if .Values.insecure }}
+  - name: ACTORCLUSTER_INSECURE
+    value: "on"
+  {{- end }}
   {{- /* For the command line in kubectl exec. */}}
   - name: ACTORCLUSTER_ENDPOINTS
     value: $(ACTORCLUSTER_NAME).{{ include "actorcluster.domain" . }}:2379

@@ -5,6 +5,7 @@ actorcluster {
   data-directory = "/var/lib/actorcluster"
   repair.join-when-empty = on
   spaces.zone = ${?ACTORCLUSTER_ZONE}
+  insecure = ${?ACTORCLUSTER_INSECURE}
   log.file = ""
   {{- if .Values.tls.enabled }}
   tls.clients {

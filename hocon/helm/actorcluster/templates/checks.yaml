@@ -4,16 +4,13 @@
   {{- fail "The release's name must begin with a letter, and have at most 52 lowercase letters, digits and '-'" }}
 {{- end }}
 
-{{- if and .Values.backups.restore (not .Values.backups.volume) }}
-  {{- fail "backups.restore needs backups.volume" }}
+{{- if not (or .Values.tls.enabled .Values.insecure) }}
+  {{- fail "Without TLS, any pod could join the cluster: set tls.enabled=true, or accept that with insecure=true" }}
 {{- end }}
 
-{{- with .Values.archive }}
-  {{- if and .restore (not .location) }}
-    {{- fail "archive.restore needs archive.location" }}
-  {{- else if and .restore $.Values.backups.restore }}
-    {{- fail "Set archive.restore or backups.restore, not both" }}
-  {{- end }}
+{{- /* The schema allows these keys, because --reuse-values brings them along, empty. */}}
+{{- if or .Values.backups.restore (.Values.archive | default dict).restore }}
+  {{- fail "A restore is a command, which no restart repeats: install with maintenance=true, and run it with kubectl exec" }}
 {{- end }}
 
 {{- /* A member whose pod is deleted still counts toward the majority. */}}

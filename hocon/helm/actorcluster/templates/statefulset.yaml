@@ -64,38 +64,6 @@ spec:
                   matchLabels: {{- include "actorcluster.selector" $ | nindent 20 }}
             {{- end }}
       {{- end }}
-      {{- /* With --reuse-values, a release of an earlier chart has no values for the archive. */}}
-      {{- $archive := .Values.archive | default dict }}
-      {{- if or .Values.backups.restore $archive.restore }}
-      initContainers:
-        # Restores only to a volume on which no node has run, and repeats an interrupted attempt.
-        - name: restore
-          command:
-            - sh
-            - -ec
-            - |
-              cd /var/lib/actorcluster
-              [ ! -e "$ACTORCLUSTER_NAME" ] || exit 0
-              rm -rf restore.backup* actorcluster-replay-*
-              exec actorcluster "$0" restore "$@" --data /var/lib/actorcluster
-            {{- if $archive.restore }}
-            - archive
-            - {{ quote $archive.location }}
-            - --production
-            # This is refused once the new cluster is production, so a later empty volume cannot end that one.
-            - --history={{ $archive.restore }}
-            {{- with $archive.keyFile }}
-            - {{ printf "--key-file=%s" . | quote }}
-            {{- end }}
-            {{- with $archive.time }}
-            - {{ printf "--time=%s" . | quote }}
-            {{- end }}
-            {{- else }}
-            - snapshot
-            - {{ printf "/mnt/backups/%s" .Values.backups.restore | quote }}
-            {{- end }}
-          {{- include "actorcluster.container" . | nindent 10 }}
-      {{- end }}
       containers:
         - name: node
           {{- include "actorcluster.container" . | nindent 10 }}

@@ -1,6 +1,5 @@
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Client.Hosting.Permissions;
@@ -23,7 +22,7 @@ internal static class PermissionsCommand
         }
 
         var json = services.GetService<EmbeddedCluster>()?.Json ?? services.GetService<ClientJson>()?.Options;
-        var space = ClientConfiguration.OfHost(services.GetService<IConfiguration>()).Space ?? services.GetService<ClientSpace>()?.Name;
+        var space = services.GetService<ClientSpace>()?.Name;
         using var client = new ActorClusterClient(new ActorClusterClientOptions { Endpoints = NoEndpoint, Json = json });
         services.GetRequiredService<CheckedCluster>().Client = client;
         var lines = NeededPermissions.Of(services).Lines(services.GetService<ServiceIdentity>()?.Name, space, args.Contains(ReadOnly));

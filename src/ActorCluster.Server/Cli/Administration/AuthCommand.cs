@@ -1,15 +1,17 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
+using ActorCluster.Server.Cli.Security;
 
 namespace ActorCluster.Server.Cli.Administration;
 
-/// <summary><c>actorcluster auth enable|disable|status</c>, and what the commands for users and roles share.</summary>
+/// <summary><c>actorcluster auth enable|init|disable|status</c>, and what the commands for users and roles share.</summary>
 internal static class AuthCommand
 {
     public static Command Create() => new("auth", "Switches authentication on and off")
     {
         new Command("enable", "Requires a login from now on; the user root must exist, and gets the role root")
             .Changes((auth, _) => auth.EnableAsync(), _ => "authentication is on"),
+        SecurityCommands.FirstLogin(),
         new Command("disable", "Lets every caller do everything; users and roles are kept")
             .Changes((auth, _) => auth.DisableAsync(), _ => "authentication is off"),
         new Command("status", "Says whether authentication is on").Shows(async (auth, _) =>

@@ -3,6 +3,7 @@ using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Replication.Persistence;
+using ActorCluster.Server.Cli.Security;
 using ActorCluster.Server.Terminal;
 using ActorCluster.Store;
 
@@ -22,7 +23,7 @@ internal static class SnapshotCommand
     private static readonly Option<bool> Paused = new("--paused") { Description = "Run no automatic work until 'actorcluster resume'" };
 
     public static Command Create() =>
-        new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), Restore() };
+        new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), ClusterSecurity.AddTo(Restore()) };
 
     public static void RequireEmpty(DirectoryInfo folder)
     {

@@ -9,7 +9,7 @@ namespace ActorCluster.Server.Cli.Administration;
 /// <summary><c>actorcluster user add|delete|get|list|passwd|grant-role|revoke-role|default-space|space-admin</c>.</summary>
 internal static class UserCommand
 {
-    private const string Variable = "ACTORCLUSTER_NEW_PASSWORD";
+    public const string Variable = "ACTORCLUSTER_NEW_PASSWORD";
 
     private static readonly Argument<string> Name = new("name") { Description = "The user" };
     private static readonly Argument<string> Role = new("role") { Description = "The role" };

@@ -3,6 +3,7 @@ using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Restoring;
 using ActorCluster.Archive.Standby;
 using ActorCluster.Hosting;
+using ActorCluster.Server.Cli.Security;
 using ActorCluster.Server.Terminal;
 using static ActorCluster.Server.Cli.Archive.ArchiveOptions;
 
@@ -15,7 +16,8 @@ internal static class ArchiveCommand
 
     public static Command Create() => new("archive", "Restores to any time from the archive, and runs a standby")
     {
-        List(), Verify(), ArchiveRestoreCommands.Cluster(), ArchiveRestoreCommands.Space(), Standby(), ArchiveRestoreCommands.Promote(),
+        List(), Verify(), ClusterSecurity.AddTo(ArchiveRestoreCommands.Cluster()), ArchiveRestoreCommands.Space(), Standby(),
+        ClusterSecurity.AddTo(ArchiveRestoreCommands.Promote()),
         ProductionCommand.Create(),
     };
 

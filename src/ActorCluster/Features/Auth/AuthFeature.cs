@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using ActorCluster.Settings;
@@ -9,9 +10,13 @@ internal sealed class AuthFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new AuthKinds()];
 
-    /// <summary>The users are in the replicated state, and the pipeline checks them, so there is nothing to start.</summary>
     public override void Start(Replica replica)
     {
+        if (replica is { IsDefault: true, Settings.RequiresLogins: true })
+        {
+            var first = new FirstLogin(Path.GetDirectoryName(replica.Settings.DataDirectory)!, replica, replica.View.Auth);
+            replica.Background.Add(new("the first login of root", TaskRole.ServingReplica, first.RunAsync));
+        }
     }
 
     public override void Declare(RouteTable routes)
@@ -32,8 +37,8 @@ internal sealed class AuthFeature : ServedFeature
     public override string? Unreadiness(LocalNode node) =>
         node.Settings is { MustBeSecure: true, Auth.Oidc: null } && node.Default.Users.AreConfirmed
         && !node.Default.View.Auth.Stored.IsEnabled
-            ? "other machines can reach this node, so it asks for logins, but authentication is off. Set actorcluster.insecure = on, "
-                + "and remove that after 'actorcluster user add root' and 'actorcluster auth enable'"
+            ? "other machines can reach this node, so it asks for logins, but authentication is off. Turn it on with "
+                + "'actorcluster auth init --data DIRECTORY' on one member's machine, or keep it off with actorcluster.insecure = on"
             : null;
 
     private static AuthService ServiceOf(Replica replica) =>

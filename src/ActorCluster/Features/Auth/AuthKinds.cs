@@ -29,7 +29,6 @@ internal sealed class AuthKinds : IOperationSet
         ChangePassword change => new("user.change-password", change.User),
         GrantRole grant => new("user.grant-role", $"{grant.Role} to {grant.User}"),
         RevokeRole revoke => new("user.revoke-role", $"{revoke.Role} from {revoke.User}"),
-        LogOut logOut => new("user.log-out", logOut.User),
         AddRole add => new("role.add", add.Role),
         DeleteRole delete => new("role.delete", delete.Role),
         GrantPermission(var role, var (access, keys)) =>

@@ -13,7 +13,7 @@ namespace ActorCluster.Auth;
 internal sealed class LogoutApi(IReplica log, FormatGate formats, IRevocations revocations)
 {
     public static void Declare(HttpRoutes<LogoutApi> web) => web.Strict(
-        "POST", "/v1/logout", api => api.LogOutAsync, AccessRule.AnyUser, Audited.ByOperations,
+        "POST", "/v1/logout", api => api.LogOutAsync, AccessRule.AnyUser, Audited.No,
         new("logOut", "Revokes the token of this request, unless it is a provider's", typeof(LogoutReply)));
 
     /// <summary>A logout must not end the way back to the previous release, so it asks for no agreement.</summary>

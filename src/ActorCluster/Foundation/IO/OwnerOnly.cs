@@ -12,6 +12,20 @@ internal static class OwnerOnly
         ? Directory.CreateDirectory(path)
         : Directory.CreateDirectory(path, ReadWrite | UnixFileMode.UserExecute);
 
+    /// <summary>Writes a small file durably. A reader finds its old content or its new one.</summary>
+    public static void Replace(string path, ReadOnlySpan<byte> content)
+    {
+        var part = $"{path}.part";
+        using (var file = OpenFile(part, FileMode.Create))
+        {
+            file.Write(content);
+            file.Flush(flushToDisk: true);
+        }
+
+        DiskNames.Move(part, path, overwrite: true);
+        DiskFlush.FlushFolder(Path.GetDirectoryName(path)!);
+    }
+
     /// <summary>Opens a file for writing, and locks it.</summary>
     public static FileStream OpenFile(string path, FileMode mode, FileShare share = FileShare.None)
     {

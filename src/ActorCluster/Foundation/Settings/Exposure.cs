@@ -31,13 +31,21 @@ internal static class Exposure
         ? IPAddress.IsLoopback(address)
         : $".{host.TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
-    /// <exception cref="SettingsException">Any machine that reaches the node could become its peer.</exception>
+    /// <exception cref="SettingsException">The node lacks the certificate that it needs for its peers.</exception>
     public static void RequireProtection(NodeSettings settings)
     {
+        const string OtherWay = "Or accept the risk with actorcluster.insecure = on";
+        if (settings is { IsInsecure: false, Tls: { Peers: null, Folder: { } folder } })
+        {
+            var rule = $"{folder.FolderOf(settings.Name)} is missing, so tls.peers is off. 'actorcluster init' makes it for a new cluster, "
+                + $"and 'actorcluster certificates' for an existing one. {OtherWay}";
+            throw new SettingsException([new SettingsError("actorcluster.tls.folder", folder.Root, rule)]);
+        }
+
         if (settings is { MustBeSecure: true, Tls.Peers: null })
         {
-            const string Rule = "other machines can reach this node, and could join it without authentication. Give it a certificate, "
-                + "which 'actorcluster init' and 'actorcluster certificates' make, or accept the risk with actorcluster.insecure = on";
+            const string Rule = "other machines can reach this node, and could join it without authentication. Name your certificates "
+                + $"here, or set actorcluster.tls.folder, which 'actorcluster init' or 'actorcluster certificates' then fills. {OtherWay}";
             throw new SettingsException([new SettingsError("actorcluster.tls.peers", null, Rule)]);
         }
     }

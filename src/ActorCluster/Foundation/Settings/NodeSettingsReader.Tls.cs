@@ -12,8 +12,18 @@ internal static partial class NodeSettingsReader
 {
     private static TlsSettings ReadTls(SettingsReader reader, NodeId name, Config deployment)
     {
-        var settings = new TlsSettings(ReadClientTls(reader.Section("clients"), name), ReadPeerTls(reader.Section("peers"), name))
+        var hosts = reader.Texts("hosts");
+        foreach (var host in hosts.Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown))
         {
+            reader.Refuse("hosts", host, "must be host names or IP addresses, without a port");
+        }
+
+        var folder = reader.OptionalText("folder") is null ? null : new TlsFolder(reader.FullPath("folder"), hosts);
+        var own = folder?.Has(name) == true ? folder : null;
+        var clients = ReadClientTls(reader.Section("clients"), name, own?.FilesOf(name, TlsFolder.Clients));
+        var settings = new TlsSettings(clients, ReadPeerTls(reader.Section("peers"), name, own?.FilesOf(name, TlsFolder.Peers)))
+        {
+            Folder = folder,
             WarnBefore = reader.Duration("warn-before", TimeSpan.Zero, TimeSpan.FromDays(3650)),
         };
         if (settings.Peers is not null && TcpSettings.NeedDotNetty(deployment))
@@ -24,7 +34,7 @@ internal static partial class NodeSettingsReader
         return settings;
     }
 
-    private static ClientTls? ReadClientTls(SettingsReader reader, NodeId name)
+    private static ClientTls? ReadClientTls(SettingsReader reader, NodeId name, PemFiles? made)
     {
         var certificates = reader.OneOf("client-certificates", "none", "optional", "required") switch
         {
@@ -32,7 +42,7 @@ internal static partial class NodeSettingsReader
             "optional" => ClientCertificates.Optional,
             _ => ClientCertificates.None,
         };
-        var files = ReadPemFiles(reader, name);
+        var files = ReadPemFiles(reader, name, made);
         if (files is (null, null, null) && certificates == ClientCertificates.None)
         {
             return null;
@@ -42,10 +52,10 @@ internal static partial class NodeSettingsReader
         return new ClientTls(files, certificates);
     }
 
-    private static PeerTls? ReadPeerTls(SettingsReader reader, NodeId name)
+    private static PeerTls? ReadPeerTls(SettingsReader reader, NodeId name, PemFiles? made)
     {
         var allowedNames = reader.Texts("allowed-names");
-        var files = ReadPemFiles(reader, name);
+        var files = ReadPemFiles(reader, name, made);
         if (files is (null, null, null) && allowedNames.Count == 0)
         {
             return null;
@@ -60,11 +70,14 @@ internal static partial class NodeSettingsReader
         return peers;
     }
 
-    private static PemFiles ReadPemFiles(SettingsReader reader, NodeId name)
+    /// <summary>The files of <c>tls.folder</c> stand in if the section names no certificate.</summary>
+    private static PemFiles ReadPemFiles(SettingsReader reader, NodeId name, PemFiles? made)
     {
         var files = new PemFiles(PathAt("cert-file"), PathAt("key-file"), PathAt("ca-file"));
         reader.RefuseUnknown();
-        return files;
+        return made is not null && files is (null, null, var authorities)
+            ? made with { Authorities = authorities ?? made.Authorities }
+            : files;
 
         string? PathAt(string key)
         {

@@ -10,6 +10,9 @@ internal sealed record TlsSettings(ClientTls? Clients = null, PeerTls? Peers = n
     /// <summary>How long before a certificate expires the node warns.</summary>
     public TimeSpan WarnBefore { get; init; }
 
+    /// <summary>Null unless the settings name one. It may not have this member's files yet.</summary>
+    public TlsFolder? Folder { get; init; }
+
     public string ClientScheme => Clients is null ? "http" : "https";
 
     public string PeerScheme => Peers is null ? "http" : "https";

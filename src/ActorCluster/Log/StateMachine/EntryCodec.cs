@@ -99,7 +99,7 @@ internal static class EntryCodec
                     command.Skip();
                 }
                 else if (new WireReader(command.Bytes()) is var operation && operation.Next()
-                    && operation.Field == Machine.Wire.Operation.AuthFieldNumber)
+                    && operation.Field is Core.Formats.LogKind.Auth or Core.Formats.LogKind.LogOut)
                 {
                     return true;
                 }

@@ -32,7 +32,7 @@ internal static class Wallet
             accounts.UpdateAsync(owner, id, _ => [new Sent(to, amount)]));
         account.MapPost("/payouts/{iban}", (string owner, string iban, string id, uint amount, IAggregateStore<Account> accounts) =>
             accounts.UpdateAsync(owner, id, _ => [new Withdrawn(owner, iban, amount)]));
-        app.MapActorCluster("/cluster");
+        app.MapActorCluster("/cluster").AllowAnonymous();
         app.MapHealthChecks("/health");
         await app.RunAsync();
         return Environment.ExitCode;

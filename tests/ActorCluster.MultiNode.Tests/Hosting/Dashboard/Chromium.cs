@@ -13,6 +13,7 @@ public sealed class Chromium : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
+    /// <summary>Chromium takes no private authority, so a page over TLS is opened without a check of its certificate.</summary>
     public async Task<IPage> OpenAsync(string url)
     {
         var program = ForeignProgram.PathOf("chromium");
@@ -28,7 +29,7 @@ public sealed class Chromium : IAsyncLifetime
                 "--disable-sync", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
             ],
         });
-        var page = await _browser.NewPageAsync();
+        var page = await _browser.NewPageAsync(new() { IgnoreHTTPSErrors = true });
         page.PageError += (_, error) => _faults.Enqueue(error);
         page.Console += (_, message) =>
         {

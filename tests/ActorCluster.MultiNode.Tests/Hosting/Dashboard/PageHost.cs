@@ -54,9 +54,9 @@ public sealed class PageHost : IAsyncLifetime
         builder.Services.AddRoutingCore().AddActorCluster(options => options.AddSaga(order).Hocon =
             """actorcluster.read-models.notes { topic = notes, table = notes, key = id, columns.id { path = "$.id", type = TEXT } }""");
         _application = builder.Build();
-        _application.MapActorCluster("/ops/cluster");
-        _application.MapActorCluster("/");
-        _application.MapActorCluster("/taken");
+        _application.MapActorCluster("/ops/cluster").AllowAnonymous();
+        _application.MapActorCluster("/").AllowAnonymous();
+        _application.MapActorCluster("/taken").AllowAnonymous();
         _application.MapGet("/taken", () => "the shop");
         _application.MapFallback(() => Results.Content("the shop", "text/html"));
         await _application.StartAsync();

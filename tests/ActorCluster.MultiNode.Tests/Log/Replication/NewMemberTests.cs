@@ -50,7 +50,7 @@ public sealed class NewMemberTests
     [FactNeeding("linux")]
     public async Task The_status_does_not_take_another_member_for_the_one_that_it_asks()
     {
-        await using var node = await ServedNode.AloneAsync("actorcluster.listen-host = \"0.0.0.0\"");
+        await using var node = await ServedNode.AloneAsync("actorcluster.listen-host = \"0.0.0.0\", actorcluster.insecure = on");
         await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", $"127.0.0.2:{node.Node.Settings.Self.Client.Port}"), default);
 
         await Eventually.HoldsAsync("it names who answers", async () =>

@@ -44,7 +44,7 @@ public sealed class GuardedNode : IAsyncLifetime
         });
         builder.Services.AddRoutingCore().AddActorCluster(options => options.ServesClients = false);
         _application = builder.Build();
-        _application.MapGroup("/api/v1").MapActorCluster("/cluster/");
+        _application.MapGroup("/api/v1").MapActorCluster("/cluster/").AllowAnonymous();
         await _application.StartAsync();
         Node = _application.Services.GetRequiredService<ClusterNode>();
         Listener = await ClientListener.StartAsync(Node);

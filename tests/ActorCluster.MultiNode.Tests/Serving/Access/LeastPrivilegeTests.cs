@@ -17,8 +17,9 @@ public sealed class LeastPrivilegeTests : IDisposable
         const string Write = """ "action": {"keys": {"put": [{"key": "{input.tenant}/plan", "value": "{saga.id}"}]}} """;
         string[] files =
         [
-            Define("open", "", Write), Define("own", "starter", Write), Define("role", "role:bob", Write),
-            Define("parent", "starter", """ "saga": {"definition": "open", "input": "{input}"} """),
+            Define("open", "cluster", Write), Define("plain", "", Write), Define("own", "starter", Write),
+            Define("role", "role:bob", Write),
+            Define("parent", "", """ "saga": {"definition": "plain", "input": "{input}"} """),
         ];
         await using var node = await ServedNode.AloneAsync($"actorcluster.sagas.definitions = [{string.Join(',', files)}]");
         await node.Node.EnableAuthAsync();
@@ -26,14 +27,14 @@ public sealed class LeastPrivilegeTests : IDisposable
         await node.Node.AddUserAsync("bob", Permission("write b/*"));
         await using var alice = ClientOf(node.Client, "alice");
 
-        foreach (var (definition, allowed, denied) in new[] { ("own", "a", "b"), ("parent", "a", "b"), ("role", "b", "a") })
+        var cases = new[] { ("plain", "a", "b"), ("own", "a", "b"), ("parent", "a", "b"), ("role", "b", "a") };
+        foreach (var (definition, allowed, denied) in cases)
         {
             Assert.Null(await ErrorOfAsync(definition, allowed));
             Assert.Contains($"needs write permission for '{denied}/plan'", await ErrorOfAsync(definition, denied));
         }
 
         Assert.Null(await ErrorOfAsync("open", "b"));
-        Assert.Equal("open", Assert.Single(node.Node.Replica.SagaService.Registry.All, definition => definition.TrustsInput).Name);
 
         async Task<string?> ErrorOfAsync(string definition, string tenant) =>
             (await alice.Sagas.WaitForEndAsync(await alice.Sagas.StartAsync(definition, new { tenant }))).Error;

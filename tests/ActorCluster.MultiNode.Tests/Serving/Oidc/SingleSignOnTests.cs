@@ -241,6 +241,40 @@ public sealed class SingleSignOnTests(Chromium browser) : IClassFixture<Chromium
         await page.ShowsAsync("root at n1", within: "#session");
     }
 
+    [FactNeeding(Provider, "chromium")]
+    public async Task After_init_a_person_logs_in_to_the_dashboard_over_tls_and_a_logout_revokes_the_token_of_root()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-test-");
+        try
+        {
+            var tls = $"actorcluster.tls.folder = {Hocon.HoconWriter.Quote(folder.FullName)}";
+            await using var node = new ServedNode("n1", $"{ServedNode.Member("n1")}\n{_provider.NodeSettings}\n{tls}");
+            await File.WriteAllTextAsync($"{folder}/cluster.conf", node.Settings);
+            var init = await CommandLine.RunAsync("init", "--config", $"{folder}/cluster.conf", "--data", node.Folder);
+            var password = init.Output.Split('\n').Single(line => line.Contains("shown only now")).Trim().Split(' ')[^1];
+            await node.StartAsync();
+            await Eventually.HoldsAsync("root exists", () => node.Node.Replica.View.Auth.Stored.IsEnabled);
+            await node.Node.AddUserAsync("shop", TestUsers.Permission("readwrite shop/*"));
+            await node.Node.Replica.Formats.CanUseAsync(Core.Formats.LogFormat.Known, default);
+            var dashboard = $"https://{node.Http}/ui";
+            await _provider.StartAsync(dashboard);
+
+            var page = await browser.OpenAsync(dashboard);
+            await SignInAsync(page, "ann");
+            await page.ShowsAsync("oidc:ann", within: "#session");
+            await page.PushAsync("Log out");
+            await page.LogInAsync("root", password);
+            await page.ShowsAsync("root at n1", within: "#session");
+            await page.PushAsync("Log out");
+
+            await Eventually.HoldsAsync("it is revoked", () => node.Node.Replica.View.Auth.Stored.Users["root"].Revoked.Later.Count == 1);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
     private static async Task SignInAsync(IPage page, string name)
     {
         await page.PushAsync("Use single sign-on");
