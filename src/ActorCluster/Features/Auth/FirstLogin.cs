@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ActorCluster.Access;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Background;
 using ActorCluster.Core.Auth;
@@ -16,6 +17,7 @@ namespace ActorCluster.Auth;
 internal sealed class FirstLogin(string dataDirectory, IReplica log, AuthView view)
 {
     private const string FileName = "first-login";
+    private const string MetricsRole = "metrics";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -47,6 +49,13 @@ internal sealed class FirstLogin(string dataDirectory, IReplica log, AuthView vi
         if (root is { PasswordHash.IsEmpty: true })
         {
             yield return new() { Kind = Kind.DeleteUser, User = AuthState.Root };
+        }
+
+        if (!state.Roles.ContainsKey(MetricsRole))
+        {
+            var permission = AuthTranslation.ToWire(new(KeyAccess.Read, NamedPermissions.Named(NamedPermissions.Metrics)));
+            yield return new() { Kind = Kind.AddRole, Role = MetricsRole };
+            yield return new() { Kind = Kind.GrantPermission, Role = MetricsRole, Permission = permission };
         }
 
         var kind = root is { PasswordHash.IsEmpty: false } ? Kind.ChangePassword : Kind.AddUser;

@@ -29,7 +29,7 @@ public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<Spa
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         await using var web = builder.Build();
-        node.Node.Pipeline.MapUnder(web.MapGroup("/api/{tenant}"), "/cluster");
+        node.Node.Pipeline.MapUnder(web.MapGroup("/api/{tenant}"), "/cluster", (context, next) => next(context));
         await web.StartAsync();
         using var http = new HttpClient { DefaultRequestHeaders = { { SpaceHeader.Name, "mapped" } } };
         var url = $"{web.Urls.Single()}/api/acme/cluster/v1/topics/{topic}";

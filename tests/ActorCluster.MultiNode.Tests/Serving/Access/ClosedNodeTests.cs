@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Core.Formats;
+using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Oidc;
 using ActorCluster.Settings;
 using Xunit;

@@ -40,6 +40,7 @@ public sealed class SecureStartTests : IAsyncLifetime
         await _node.StartAsync();
         await AssertClosedAsync(password);
         await using var root = ClientOf(password);
+        Assert.Equal("+metrics", $"{Assert.Single(await root.Auth.GetPermissionsAsync("metrics")).Key}");
         Assert.Contains("insecure", (await Assert.ThrowsAnyAsync<ActorClusterException>(() => root.Auth.DisableAsync())).Message);
 
         using var first = X509Certificate2.CreateFromPemFile(Path.Combine(Tls, "n1", "clients.pem"));

@@ -32,7 +32,7 @@ public sealed partial class EventRoutesSpec
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         await using var web = builder.Build();
         web.MapGet("/own", () => "");
-        node.Node.Pipeline.MapUnder(web, "/cluster");
+        node.Node.Pipeline.MapUnder(web, "/cluster", (context, next) => next(context));
         await web.StartAsync();
         var document = await node.CallAsync(200, $"GET {web.Urls.Single()}/cluster/v1/openapi.json");
         Assert.Equal("/cluster", document.GetProperty("servers")[0].GetProperty("url").GetString());

@@ -66,7 +66,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         await OrderFromEmbeddedNodeAsync(world, customers);
         await PrepareAsync();
         await MoveOrdersAsync();
-        await Own.RunAsync(Take("auth enable"));
+        await Own.RunAsync(Take("role grant shop"));
         var instance = Take("Service.dll --urls");
         foreach (var machine in Machines)
         {
@@ -165,12 +165,10 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         Edit("Program.cs", "var app = builder.Build();", $"{Take("AddOpenTelemetry")}var app = builder.Build();");
         Edit("Program.cs", "using ActorCluster.Hosting;", "using ActorCluster.Hosting;\nusing OpenTelemetry.Trace;");
         await Own.RunAsync(Take("migrations add Initial"));
-        await Own.RunAsync(Take("openssl"));
-        await Own.RunAsync("openssl verify -x509_strict -CAfile /etc/shop/ca.pem $PRIVATE/n1.pem");
+        await Own.RunAsync(Take("/dev/urandom"));
         File.Copy($"{_roots}/db-ca.pem", Own.PlaceOf("/etc/shop/db-ca.pem"));
         foreach (var machine in _machines.Values.Where(each => each != Own))
         {
-            await machine.CopyAsync(Own, "/etc/shop/ca.pem", "/etc/shop/ca.pem");
             await machine.CopyAsync(Own, "/etc/shop/db-ca.pem", "/etc/shop/db-ca.pem");
         }
 
@@ -179,8 +177,10 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
 
     private async Task MoveOrdersAsync()
     {
-        await Own.RunAsync(Take("snapshot salvage"));
         var settings = Take("cluster.conf");
+        Own.Save("/etc/shop/private/cluster.conf", settings);
+        await Own.RunAsync(Take("snapshot salvage"));
+        await Own.RunAsync("openssl verify -x509_strict -purpose sslserver -CAfile /etc/shop/ca.pem $PRIVATE/tls/n1/clients.pem");
         var start = Take("systemctl");
         var unit = await File.ReadAllTextAsync(new ManualPage("hocon/systemd/actorcluster@.service").FullPath);
         var tool = Path.GetDirectoryName(await packed.InstallToolOnceAsync())!;
@@ -190,11 +190,9 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
             await machine.CopyAsync(Own, tool, "/opt/actorcluster");
             machine.Save("/etc/systemd/system/actorcluster@.service", unit);
             machine.Save("/etc/actorcluster/cluster.conf", settings);
-            foreach (var file in new[] { "orders.backup", $"n{number}.pem", $"n{number}.key" })
-            {
-                await machine.CopyAsync(Own, $"/etc/shop/private/{file}", $"/etc/actorcluster/{file}");
-            }
-
+            await machine.CopyAsync(Own, "/etc/shop/ca.pem", "/etc/shop/ca.pem");
+            await machine.CopyAsync(Own, "/etc/shop/private/data", "/var/lib/actorcluster");
+            await machine.CopyAsync(Own, $"/etc/shop/private/tls/n{number}", $"/etc/actorcluster/tls/n{number}");
             await machine.StartAsync(start.Replace("@n1", $"@n{number}"));
         }
 
@@ -227,6 +225,8 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
     private async Task StartProxyAndAlertsAsync()
     {
         var machine = _machines[ProxyMachine];
+        await machine.CopyAsync(Own, "/etc/shop/ca.pem", "/etc/shop/ca.pem");
+        machine.Save("/etc/shop/prometheus-password", await Own.RunAsync("echo $PROMETHEUS_PASSWORD"));
         Array.ForEach(["traefik.yml", "routes.yml", "prometheus.yml"], file => machine.Save(file, Take(file)));
         File.Copy(new ManualPage("src/docs/operations/alerts.yml").FullPath, machine.PlaceOf("alerts.yml"));
         foreach (var command in Take("traefik --configFile").Split('\n', StringSplitOptions.RemoveEmptyEntries))
