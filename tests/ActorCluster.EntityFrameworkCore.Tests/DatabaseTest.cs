@@ -67,7 +67,7 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
     /// <summary>Builds an instance and creates the tables. Its background work begins when the test starts it.</summary>
     internal async Task<Instance> BuildAsync(Action<IServiceCollection> configure, IActorCluster? cluster = null)
     {
-        var instance = Build(services => configure(ShopDb.AddTo(services, Connection!).AddSingleton(cluster ?? Cluster)));
+        var instance = Build(services => configure(ShopDb.AddTo(services, Connection!).AddSingleton(cluster ?? NewHostClient())));
         await instance.UseAsync(db => db.Database.EnsureCreatedAsync());
         return instance;
     }
@@ -83,7 +83,7 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
     internal async Task<Instance> StartAsync<TContext>(Action<IServiceCollection> configure)
         where TContext : DbContext
     {
-        var instance = Build(services => configure(services.AddSingleton(Cluster).AddDbContextFactory<TContext>(options =>
+        var instance = Build(services => configure(services.AddSingleton(NewHostClient()).AddDbContextFactory<TContext>(options =>
             _ = IsPostgres ? options.UseNpgsql(Connection) : options.UseSqlite(Connection))));
         await using (var db = instance.NewContext<TContext>())
         {
@@ -121,6 +121,9 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
     /// <summary>The totals of the orders in the topic.</summary>
     protected async Task<List<int>> PublishedAsync(string? customer = null) =>
         await Cluster.Topics.ReadAsync(Topic, key: customer).Select(each => each.DataAs<Order>()!.Total).ToListAsync();
+
+    /// <summary>A host that serves tenants makes its client refuse calls without a scope, which must not reach the other tests.</summary>
+    private IActorCluster NewHostClient() => new ActorClusterClient(((ActorClusterClient)Cluster).Calls with { Guard = new() });
 
     private string SqliteFile(string name) => $"Data Source={Path.Combine(_folder.FullName, name)};Pooling=false";
 

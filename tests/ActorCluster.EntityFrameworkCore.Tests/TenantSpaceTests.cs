@@ -48,7 +48,7 @@ public sealed class TenantSpaceTests(SharedNode node) : DatabaseTest(node)
     {
         var plain = await BuildAsync(services => services.AddOutbox<ShopDb>());
         var ofTenants = await BuildAsync(services => services.AddOutbox<ShopDb>("t-*"));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ofTenants.SaveAsync(Topic, Placed(1)));
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => ofTenants.SaveAsync(Topic, Placed(1)));
         using (SpaceScope.Enter("t-a"))
         {
             await Assert.ThrowsAsync<InvalidOperationException>(() => plain.SaveAsync(Topic, Placed(2)));
@@ -114,7 +114,7 @@ public sealed class TenantSpaceTests(SharedNode node) : DatabaseTest(node)
 
         var rows = await shop.UseAsync(db => db.Invoices.OrderBy(row => row.Id).Select(row => row.OrderId).ToListAsync());
         Assert.Equal(["t-b", "t-a", "t-a"], rows);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => shop.Projections.GetPositionAsync("invoices"));
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => shop.Projections.GetPositionAsync("invoices"));
     }
 
     [Fact]

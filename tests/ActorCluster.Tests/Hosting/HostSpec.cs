@@ -70,7 +70,7 @@ public sealed class HostSpec : IDisposable
         var node = host.Services.GetRequiredService<ClusterNode>();
         await node.WhenServing;
         var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default", "None"]);
-        builder.Services.AddSingleton(host.Services.GetRequiredService<HostedNode>());
+        builder.Services.AddSingleton(host.Services.GetRequiredService<HostedNode>()).AddSingleton<MappedRoutes>();
         await using var web = builder.Build();
         web.MapActorCluster().AllowAnonymous();
         await web.StartAsync();

@@ -176,7 +176,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
     {
         await ((IAsyncDisposable)Cluster.InSpace("t-a")).DisposeAsync();
 
-        Assert.Null(await Cluster.Keys.GetAsync("any"));
+        Assert.Null(await Cluster.InSpace("default").Keys.GetAsync("any"));
     }
 
     [Theory]
@@ -185,6 +185,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
     [InlineData("t-a", null)]
     public async Task Something_loaded_in_one_space_cannot_be_committed_in_another(string? from, string? to)
     {
+        using var scope = SpaceScope.Enter("default");
         var source = from is null ? Cluster : Cluster.InSpace(from);
         var target = to is null ? Cluster : Cluster.InSpace(to);
         await source.Keys.PutAsync("loaded", "");
@@ -226,7 +227,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
     private async Task AssertEachHasOwnAsync(string key)
     {
         Assert.Equal("", string.Concat(application.Log.Lines.Where(line => line.Contains("no longer waits"))));
-        Assert.Null(await Cluster.Keys.GetAsync(key));
+        Assert.Null(await Cluster.InSpace("default").Keys.GetAsync(key));
         foreach (var tenant in Tenants)
         {
             Assert.Equal(tenant, $"{(await Cluster.InSpace(tenant).Keys.GetAsync(key))?.Value}");

@@ -32,7 +32,8 @@ internal sealed class StatusApi(
         var viewer = new Viewer(gate.GrantsOf(context));
         var showsBreakers = gate.ShowsBreakers(context);
         var warnings = viewer.Shown(showsBreakers ? status.Warnings : [.. status.Warnings.Except(breakers.Warnings(gate.ShowsCauses))]);
-        var models = queries.Status().Where(_ => viewer.Monitors || viewer.MayRead("+queries")).Select(model => new RouteShapes.ReadModelPosition(
+        var showsModels = viewer.Monitors || viewer.MayRead("+queries");
+        var models = queries.Status().Where(_ => showsModels).Select(model => new RouteShapes.ReadModelPosition(
             model.Name, model.Topic, model.Position.Value, model.Skipped,
             gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
             model.Problem is not null && gate.HidesDetails(context) ? "only root may see the cause" : model.Problem));

@@ -9,6 +9,7 @@ namespace ActorCluster.Upkeep;
 /// <summary>This member's status, as etcd reports it.</summary>
 internal sealed class EtcdStatus(
     Func<NodeStatus> readStatus,
+    Func<IEnumerable<string>> warningsForAnyone,
     Func<long> journalBytes,
     NodeView view,
     ReplicaGroup group,
@@ -25,6 +26,7 @@ internal sealed class EtcdStatus(
 
         // The journal holds only recent writes, and may be in a database server.
         var size = Math.Max(MinDbBytes, Math.Max(journalBytes(), view.KeySpace.Bytes));
+        string[] open = viewer.Monitors ? [] : [.. status.Warnings.Intersect(warningsForAnyone())];
         string[] leaderless = status.Leader is null ? [GrpcException.NoLeaderText] : [];
         return new StatusResponse
         {
@@ -39,7 +41,7 @@ internal sealed class EtcdStatus(
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
             Errors = { leaderless, alarms.All().Select(alarm => $"memberID:{alarm.MemberID} alarm:{MemberAlarms.NameOf(alarm)} ") },
-            Warnings = { viewer.Shown(status.Warnings) },
+            Warnings = { open, viewer.Shown([.. status.Warnings.Except(open)]) },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
             Release = Releases.Own,

@@ -56,7 +56,8 @@ internal sealed class UpkeepFeature : ServedFeature
     {
         var settings = replica.Settings;
         var status = new EtcdStatus(
-            replica.Status, () => DataDirectory.JournalBytes(settings), replica.View, replica.Group, replica.Capacity, replica.Alarms,
+            replica.Status, () => replica.Node.Checkup.Last.PublicWarnings.Append(Exposure.InsecureWarning),
+            () => DataDirectory.JournalBytes(settings), replica.View, replica.Group, replica.Capacity, replica.Alarms,
             replica.EtcdHeaders);
         var backups = new BackupStream(
             replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal,

@@ -19,7 +19,7 @@ internal static class OwnerOnly
         using (var file = OpenFile(part, FileMode.Create))
         {
             file.Write(content);
-            file.Flush(flushToDisk: true);
+            file.FlushToDisk();
         }
 
         DiskNames.Move(part, path, overwrite: true);

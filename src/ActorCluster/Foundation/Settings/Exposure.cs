@@ -37,8 +37,8 @@ internal static class Exposure
         const string OtherWay = "Or accept the risk with actorcluster.insecure = on";
         if (settings is { IsInsecure: false, Tls: { Peers: null, Folder: { } folder } })
         {
-            var rule = $"{folder.FolderOf(settings.Name)} is missing, so tls.peers is off. 'actorcluster init' makes it for a new cluster, "
-                + $"and 'actorcluster certificates' for an existing one. {OtherWay}";
+            var rule = $"{folder.FolderOf(settings.Name)} is missing, so tls.peers is off. 'actorcluster init --config FILE' makes it "
+                + $"for a new cluster, and 'actorcluster certificates' for an existing one. {OtherWay}";
             throw new SettingsException([new SettingsError("actorcluster.tls.folder", folder.Root, rule)]);
         }
 

@@ -54,17 +54,18 @@ public sealed class TenantAccessTests(TenantAccessTests.Fixture fixture) : IClas
     }
 
     [Fact]
-    public async Task Only_its_users_find_a_space_in_the_metrics_and_lists_of_the_node()
+    public async Task Only_its_users_find_a_space_in_the_lists_of_the_node_and_they_get_only_its_metrics()
     {
         using var client = await AddTenantAsync("hidden");
         await fixture.Own.Auth.AddUserAsync("stranger", "pw");
         using var stranger = HttpOf("stranger");
         using var tenant = HttpOf("hidden");
 
-        Assert.DoesNotContain("hidden", await Node.GetAsync("/metrics"));
-        Assert.Contains("space=\"hidden\"", await tenant.GetStringAsync("/metrics"));
+        Assert.Equal(HttpStatusCode.Forbidden, (await tenant.GetAsync("/metrics")).StatusCode);
+        using var ofSpace = new HttpRequestMessage(HttpMethod.Get, "/metrics") { Headers = { { "actorcluster-space", "hidden" } } };
+        Assert.Equal(HttpStatusCode.OK, (await tenant.SendAsync(ofSpace)).StatusCode);
         Assert.Contains("hidden", await tenant.GetStringAsync("/v1/usable-spaces"));
-        foreach (var path in new[] { "/metrics", "/v1/usable-spaces", "/status", "/ui/api/overview" })
+        foreach (var path in new[] { "/v1/usable-spaces", "/status", "/ui/api/overview" })
         {
             Assert.DoesNotContain("hidden", await stranger.GetStringAsync(path));
         }

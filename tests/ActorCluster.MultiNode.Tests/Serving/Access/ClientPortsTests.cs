@@ -21,7 +21,8 @@ public sealed class ClientPortsTests : IDisposable
     public async Task A_client_that_closes_with_an_open_watch_gets_no_reset()
     {
         // HTTP/2 frames: empty settings, the headers of a gRPC call, and a request to watch the key "a".
-        byte[] headers = [0x83, 0x87, 1, 1, .. "n"u8, 4, 25, .. "/etcdserverpb.Watch/Watch"u8, 15, 16, 16, .. "application/grpc"u8];
+        byte[] headers =
+            [0x83, 0x87, 1, 9, .. "localhost"u8, 4, 25, .. "/etcdserverpb.Watch/Watch"u8, 15, 16, 16, .. "application/grpc"u8];
         byte[] request =
         [
             .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0,

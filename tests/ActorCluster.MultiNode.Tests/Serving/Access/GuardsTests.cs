@@ -58,7 +58,8 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     [Fact]
     public async Task Only_root_sees_why_a_breaker_is_open_and_where_a_web_hook_leads()
     {
-        var (root, user) = (_node.TokenOf("root"), _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("read +topics/t"))));
+        var monitor = await _node.AddUserAsync(null, TestUsers.Permission("read +topics/t"), TestUsers.Permission("read +metrics"));
+        var (root, user) = (_node.TokenOf("root"), _node.TokenOf(monitor));
         await AskAsync("PUT", "/v1/topics/t/groups/g", root, $$$"""{"webhook": {"url": "{{{guarded.Http}}}/private", "secret": "s"}}""");
         for (var i = 0; i < _node.Settings.Breakers.Default.MaxFailures; i++)
         {

@@ -86,13 +86,9 @@ public sealed class CommonProvidersTests(MockProvider provider) : IClassFixture<
         Assert.NotNull((await FlowWith(secret).RedeemAsync("okta", "verifier", "http://127.0.0.1/ui", default)).AccessToken);
 
     [Fact]
-    public async Task A_node_warns_until_authentication_is_on_and_then_records_the_name_beside_the_subject()
+    public async Task A_node_takes_tokens_without_auth_enable_and_records_the_name_beside_the_subject()
     {
         await using var node = await ServedNode.AloneAsync(provider.NodeSettings);
-        Assert.Single(node.Node.Replica.Warnings(withCauses: true), IsAboutSignOn);
-        await node.Node.EnableAuthAsync();
-        await Eventually.HoldsAsync("the warning ends", () => !node.Node.Replica.Warnings(withCauses: true).Any(IsAboutSignOn));
-
         var file = Path.Combine(node.Folder, "token");
         await File.WriteAllTextAsync(file, provider.Sign("{'aud':'cluster','sub':'Xq3','name':'Zoë 李','scope':'ops'}"));
         string[] login = ["--endpoints", node.Client, "--token-file", file];
@@ -100,8 +96,6 @@ public sealed class CommonProvidersTests(MockProvider provider) : IClassFixture<
 
         var trail = await MemberCommands.ToolAsync(0, ["audit", "--by", "Zoë 李", "--action", "topic", .. login]);
         Assert.All(["Zoë 李 (oidc:Xq3)", "maxAgeMs=1000", "Löschung & 清理?"], text => Assert.Contains(text, trail.Output));
-
-        static bool IsAboutSignOn(string warning) => warning.Contains("single sign-on is configured, but authentication is off");
     }
 
     private async Task<string> RefusalAsync(ProviderTokens tokens, string claims) =>

@@ -44,7 +44,7 @@ public sealed class PausedCopyTests : IAsyncLifetime
         await Cluster.InSpace("t-copy").Topics.PublishAsync("old", NewEvent.Of("type", "key", 2));
         await GiveWorkAsync("t-copy");
         await GiveWorkAsync("t-live");
-        await Cluster.Topics.PublishAsync("source", NewEvent.Of("type", "key", 1));
+        await Cluster.InSpace("default").Topics.PublishAsync("source", NewEvent.Of("type", "key", 1));
         await WhenAllIsDoneAsync("t-live");
         await _host.Clock.AdvanceAsync(2 * Hour);
 
