@@ -150,7 +150,8 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(commit);
         commit.RequireOwnedByCaller();
-        return await new CommitSender(Calls).SendAsync(commit, cancellationToken).ConfigureAwait(false);
+        commit.Draft.RequireChecked(Calls);
+        return await CommitCall.SendAsync(Calls, commit.Draft, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc />

@@ -37,7 +37,7 @@ public sealed class JsonTests(EventNode node) : IClassFixture<EventNode>
         Assert.Equal(
             """{"conditions":[{"key":"a","exists":false}],"put":[{"key":"a","valueBase64":"/w=="}],"start":"""
                 + """[{"definition":"d","id":"s","input":{ "a": "\ud83d" }}]}""",
-            new Bytes(CommitBodies.Of(commit.ToRequest(ValueSerializer.Default))).ToString());
+            new Bytes(CommitJson.Of(commit.Draft.ToRequest(ValueSerializer.Default))).ToString());
     }
 
     [Fact]

@@ -3,9 +3,8 @@ using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Commits;
-using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Values;
-using ActorCluster.Workflows.Worker;
+using DurableTask.Core.History;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Converters;
@@ -68,20 +67,13 @@ public sealed class CommitTests(WorkflowHost host)
     }
 
     [Fact]
-    public async Task A_worker_sends_the_message_and_the_history_keeps_JSON()
+    public async Task The_history_keeps_a_commit_as_JSON()
     {
-        var id = await host.StartAsync(async context =>
-        {
-            await context.CommitAsync(new AtomicCommit().Delete("a"));
-            return true;
-        });
-        await host.Clock.SettleAsync();
-        var converter = host.Services.GetRequiredService<ClusterChannel>().Values;
-        var input = converter.Serialize(new object[] { new CommitInput(new AtomicCommit().Delete("a")) });
+        var id = await host.StartAsync(context => context.CommitAsync(new AtomicCommit().Delete("a")));
 
-        Assert.True((await host.GetAsync(id)).ReadOutputAs<bool>());
-        Assert.Equal("""["IgFh"]""", input);
-        Assert.Equal("""[{"delete":[{"key":"a"}]}]""", ActorCluster.Commits.WorkflowCommits.Read(input!).Json);
+        var history = await host.Client.GetOrchestrationHistoryAsync(id);
+
+        Assert.Equal("""[{"delete":[{"key":"a"}]}]""", history.OfType<TaskScheduledEvent>().Single().Input);
     }
 
     [Fact]
@@ -104,7 +96,7 @@ public sealed class CommitTests(WorkflowHost host)
     [Fact]
     public void The_plain_SDK_reads_the_inputs_of_commits_schedules_and_this_package()
     {
-        var commit = new AtomicCommit().StartWorkflow("w", new Invoice(7)).ToRequest(ValueSerializer.Default);
+        var commit = new AtomicCommit().StartWorkflow("w", new Invoice(7)).Draft.ToRequest(ValueSerializer.Default);
         string?[] inputs =
         [
             commit.StartWorkflows[0].Input.ToStringUtf8(),

@@ -158,7 +158,7 @@ public sealed class DecisionTests(WorkflowHost host)
 
     [Theory]
     [InlineData("condition", ErrorCodes.Conflict)]
-    [InlineData("cancel", ErrorCodes.Invalid)]
+    [InlineData("saga", ErrorCodes.Invalid)]
     [InlineData("result", ErrorCodes.Invalid)]
     public async Task A_commit_that_can_never_be_applied_throws_and_changes_nothing(string mistake, string code)
     {
@@ -170,7 +170,7 @@ public sealed class DecisionTests(WorkflowHost host)
                 return await context.CommitAsync("wrong", async commit =>
                 {
                     await commit.UpdateAsync(_key, Take(1));
-                    _ = mistake == "condition" ? commit.IfExists(_key) : mistake == "cancel" ? commit.CancelWorkflow("other") : commit;
+                    _ = mistake == "condition" ? commit.IfExists(_key) : mistake == "saga" ? commit.StartSaga("order", id: "1") : commit;
                     return new string('x', mistake == "result" ? 100_000 : 1);
                 });
             }

@@ -1,5 +1,8 @@
+using ActorCluster.Client.Legacy.Commits;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Workflows.Worker;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -60,13 +63,17 @@ internal sealed class WireRecorder : Interceptor
 
     private static string TextOf(P.OrchestratorAction action) => action switch
     {
-        { ScheduleTask: { } call } => $"activity {call.Name} {call.Input}{TextOf(call.Tags)}",
+        { ScheduleTask: { } call } => $"activity {call.Name} {call.Input ?? StepOf(call)}{TextOf(call.Tags)}",
         { CreateSubOrchestration: { } child } => $"child {child.Name} {child.InstanceId} {child.Input ?? "no input"}{TextOf(child.Tags)}",
         { SendEvent: { Instance.InstanceId: ['@', ..] } sent } => $"entity {sent.Instance.InstanceId} {sent.Data.Split(",\"id\"")[0]}",
         { SendEvent: { } sent } => $"event {sent.Name} to {sent.Instance.InstanceId} {sent.Data ?? "no data"}",
         { CompleteOrchestration: { } end } => $"end {end.OrchestrationStatus} {end.Result ?? "no output"}{TextOf(end.Tags)}",
         _ => $"{action.OrchestratorActionTypeCase}",
     };
+
+    /// <summary>Shows the message as a node of 0.11 gets it, so that the recording fixes both forms.</summary>
+    private static string StepOf(P.ScheduleTaskAction call) =>
+        $"step {EarlierStepInputs.Write(StepCommit.Parser.ParseFrom(CommitAction.Parser.ParseFrom(call.ToByteArray()).Step))}";
 
     private static string TextOf(P.TaskFailureDetails? failure) =>
         failure is null ? "none" : $"{failure.ErrorType}: {failure.ErrorMessage}";

@@ -62,11 +62,18 @@ public sealed class WorkflowHost : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    /// <summary>Starts an instance, and by default waits until it has done all that is due.</summary>
-    public async Task<string> StartAsync<T>(Func<TaskOrchestrationContext, Task<T>> code, bool settles = true)
+    /// <returns>The ID of an instance of "test" that runs the code once somebody starts it.</returns>
+    public string Declare<T>(Func<TaskOrchestrationContext, Task<T>> code)
     {
         var id = $"{Guid.NewGuid():N}";
         _code[id] = async context => await code(context);
+        return id;
+    }
+
+    /// <summary>Starts an instance, and by default waits until it has done all that is due.</summary>
+    public async Task<string> StartAsync<T>(Func<TaskOrchestrationContext, Task<T>> code, bool settles = true)
+    {
+        var id = Declare(code);
         await Client.ScheduleNewOrchestrationInstanceAsync("test", new StartOrchestrationOptions(id));
         await (settles ? Clock.SettleAsync() : Task.CompletedTask);
         return id;

@@ -49,10 +49,20 @@ internal sealed class AggregateFactory<T>
     public T Make(Type eventType, object data, StreamEvent stored)
     {
         var method = _byEventType[eventType];
-        object[] arguments = [.. method.GetParameters().Select(each => ApplyMethod<T>.IsMetadata(each) ? stored : data)];
-        var made = method is ConstructorInfo constructor
-            ? constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, arguments, null)
-            : method.Invoke(null, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        var given = stored.Pending ?? stored;
+        object[] arguments = [.. method.GetParameters().Select(each => ApplyMethod<T>.IsMetadata(each) ? given : data)];
+        object? made;
+        try
+        {
+            made = method is ConstructorInfo constructor
+                ? constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, arguments, null)
+                : method.Invoke(null, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        }
+        catch (Exception thrown) when (stored.NoteRejection(thrown))
+        {
+            throw;
+        }
+
         return (T?)made ?? throw new InvalidOperationException($"{typeof(T).Name}.Create({eventType.Name}) returned null");
     }
 

@@ -1,8 +1,6 @@
 using ActorCluster.Client.Aggregates.Caching;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
-using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Aggregates;
 
@@ -63,6 +61,14 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         return (await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false), state);
     }
 
+    /// <summary>As <see cref="LoadForUpdateAsync"/>, from a first page that was read together with those of other streams.</summary>
+    public async Task<(FoldedStream<T> Stream, T? State)> ContinueForUpdateAsync(
+        FoldedStream<T>? cached, StreamResponse first, CancellationToken cancellation)
+    {
+        var (stream, state) = await ContinueAsync(cached, first, cancellation).ConfigureAwait(false);
+        return (await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false), state);
+    }
+
     /// <summary>Continues a load from its first page.</summary>
     /// <param name="cached">The state that the request has named.</param>
     /// <param name="first">The response.</param>
@@ -101,18 +107,6 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
 
         var earlier = new AggregateLoader<T>(calls, topic, key) { ThroughVersion = stream.Version };
         return await earlier.FoldAnewAsync(FoldPurpose.Read, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>
-    /// Applies events before they are appended, read as later loads will read them. An event that fails here would make the stream
-    /// unloadable. Their offsets are 0 and their times are estimates.
-    /// </summary>
-    public void ApplyNew(Fold<T> fold, IEnumerable<P.NewEvent> events)
-    {
-        foreach (var each in events)
-        {
-            fold.Apply(new(EventWire.StoredOf(each, calls.Time.GetUtcNow()), fold.Version + 1) { Values = calls.Values });
-        }
     }
 
     private async Task<(FoldedStream<T> Stream, T? State)> ReadAsync(CancellationToken cancellation)

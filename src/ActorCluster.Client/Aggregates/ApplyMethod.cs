@@ -90,7 +90,17 @@ internal sealed class ApplyMethod<T>
                 + "If it is a dispatcher, rename it. If it handles events, give it a StreamEvent parameter");
         }
 
-        return _apply(state, data, stored) ?? throw new InvalidOperationException($"{this} returned null");
+        T? next;
+        try
+        {
+            next = _apply(state, data, stored.Pending ?? stored);
+        }
+        catch (Exception thrown) when (stored.NoteRejection(thrown))
+        {
+            throw;
+        }
+
+        return next ?? throw new InvalidOperationException($"{this} returned null");
     }
 
     public override string ToString() => Describe(_method);

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Aggregates.Caching;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Aggregates;
@@ -58,7 +59,15 @@ internal sealed class Fold<T>
     {
         var type = AggregateType<T>.Instance;
         var isFirst = State is null;
-        State = type.Apply(State, stored);
+        try
+        {
+            State = type.Apply(State, stored);
+        }
+        catch (Exception thrown) when (ExceptionOrigins.Note(thrown, ExceptionOrigin.Client))
+        {
+            throw;
+        }
+
         Inspect(type, stored, isFirst);
         Twin = _hasTwin ? type.Apply(Twin, stored) : null;
         Version = stored.Version;

@@ -1,8 +1,5 @@
-using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Commits;
-using ActorCluster.Client.Commits.Batching;
-using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 
@@ -11,17 +8,7 @@ namespace ActorCluster.Client;
 /// <content>The calls that decide on aggregates, and the code that makes them.</content>
 public sealed partial class AtomicCommit
 {
-    /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
-    internal Type? UpdatedWithoutRequestId { get; private set; }
-
-    /// <summary>Null unless the commit belongs to a handler, or to a function that runs again after a conflict.</summary>
-    internal CommitLoads? Loads { get; init; }
-
-    /// <summary>The streams to which decisions have added events.</summary>
-    internal List<StreamName> DecidedStreams { get; } = [];
-
-    /// <summary>How many streams it has loaded.</summary>
-    internal int LoadCount { get; private set; }
+    private const string Closed = "has returned, and its commit is closed: await all work that adds to it";
 
     /// <summary>
     /// Runs a decision on an aggregate's current state, checks its events with <c>Apply</c>, and adds them to the commit. If another writer
@@ -34,13 +21,11 @@ public sealed partial class AtomicCommit
     /// even if you catch the exception. <c>TryUpdateAsync</c> lets the commit go on after a refusal.
     /// </param>
     /// <returns>The state with the new events. They are stored only when the commit is applied.</returns>
-    /// <exception cref="InvalidOperationException">The commit was made with <c>new</c>, so nothing could decide again.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The commit was made with <c>new</c>, so nothing could decide again. Or the state would depend on a new event's time or offset.
+    /// </exception>
     public Task<T?> UpdateAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
-        where T : class
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        return RunAsync(id, requestId: null, decide);
-    }
+        where T : class => RunAsync(transaction => StateAfterAsync(transaction, UpdateOf(id, decide)));
 
     /// <summary>Updates an aggregate once for each <paramref name="requestId"/>. A repeat is not decided again.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
@@ -49,12 +34,43 @@ public sealed partial class AtomicCommit
     /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/returns|/exception"/>
     public Task<T?> UpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
+        where T : class => RunAsync(transaction => StateAfterAsync(transaction, UpdateOf(id, decide).Once(requestId)));
+
+    /// <summary>Runs a decision on each of several aggregates, as <c>UpdateAsync</c> does, but loads them all with one call.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="keys">The keys of the streams. They decide in this order, and a repeated key sees its earlier events.</param>
+    /// <param name="decide">Gets the key, and its state or null. If it throws, so does this call, and nothing is stored.</param>
+    /// <returns>The states with the new events, in the order of the keys.</returns>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task<IReadOnlyList<T?>> UpdateManyAsync<T>(IEnumerable<string> keys, Func<string, T?, IEnumerable<object>> decide)
+        where T : class => UpdateManyAsync<T, string>(keys, decide);
+
+    /// <summary>As <see cref="UpdateManyAsync{T}"/>, for IDs that <see cref="StreamKey.Of"/> takes.</summary>
+    /// <inheritdoc cref="UpdateManyAsync{T}" path="/returns|/exception"/>
+    public Task<IReadOnlyList<T?>> UpdateManyAsync<T, TId>(IEnumerable<TId> ids, Func<TId, T?, IEnumerable<object>> decide)
         where T : class
+        where TId : notnull => RunAsync(transaction =>
     {
-        ArgumentException.ThrowIfNullOrEmpty(requestId);
+        ArgumentNullException.ThrowIfNull(ids);
         ArgumentNullException.ThrowIfNull(decide);
-        return RunAsync(id, requestId, decide);
-    }
+        return transaction.RunManyAsync([.. ids.Select(id => UpdateOf<T>(id, state => decide(id, state)))]);
+    });
+
+    /// <summary>
+    /// As <c>UpdateAsync</c>, but returns no state. So it also serves an aggregate that reads the time or the offset of its events, which
+    /// are known only once the commit is stored.
+    /// </summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task DecideAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
+        where T : class => RunAsync(transaction => transaction.RunAsync(UpdateOf(id, decide) with { ShowsState = false }));
+
+    /// <summary>As <c>DecideAsync</c>, once for each <paramref name="requestId"/>. A repeat is not decided again.</summary>
+    /// <inheritdoc cref="UpdateAsync{T}(object, string, Func{T, IEnumerable{object}})" path="/typeparam|/param|/exception"/>
+    public Task DecideAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
+        where T : class => RunAsync(transaction => transaction.RunAsync(UpdateOf(id, decide).Once(requestId) with { ShowsState = false }));
 
     /// <summary>As <c>UpdateAsync</c>, but returns a refusal that <c>AddRefusal</c> has declared. The commit goes on.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
@@ -62,11 +78,7 @@ public sealed partial class AtomicCommit
     /// <param name="decide">Gets null for a stream without events. If it throws anything else, so does this call.</param>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
     public Task<DecisionResult<T>> TryUpdateAsync<T>(object id, Func<T?, IEnumerable<object>> decide)
-        where T : class
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        return TryRunAsync(id, requestId: null, decide);
-    }
+        where T : class => RunAsync(transaction => transaction.TryRunAsync(UpdateOf(id, decide)));
 
     /// <summary>As <c>TryUpdateAsync</c>, once for each <paramref name="requestId"/>. A refused request is not remembered.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
@@ -75,12 +87,7 @@ public sealed partial class AtomicCommit
     /// <param name="decide">Gets null for a stream without events. If it throws anything else, so does this call.</param>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
     public Task<DecisionResult<T>> TryUpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
-        where T : class
-    {
-        ArgumentException.ThrowIfNullOrEmpty(requestId);
-        ArgumentNullException.ThrowIfNull(decide);
-        return TryRunAsync(id, requestId, decide);
-    }
+        where T : class => RunAsync(transaction => transaction.TryRunAsync(UpdateOf(id, decide).Once(requestId)));
 
     /// <summary>
     /// Returns an aggregate's state, with the events that this commit has for it. The commit is applied only if no other writer changes the
@@ -91,95 +98,68 @@ public sealed partial class AtomicCommit
     /// <returns>Null for a stream without events.</returns>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
     public Task<T?> LoadAsync<T>(object id)
-        where T : class => RunAsync<T>(id, requestId: null, decide: null);
+        where T : class => RunAsync(transaction => StateAfterAsync(transaction, LoadOf<T>(id)));
 
-    /// <summary>Runs the application's code, which fills the commit. A later addition would be lost, so it throws.</summary>
+    /// <summary>Runs the application's code, which fills the commit.</summary>
     /// <exception cref="InvalidOperationException">The code has not awaited one of its decisions, or has ignored its exception.</exception>
     internal async Task FillAsync(Func<AtomicCommit, Task> fill)
     {
         try
         {
             await fill(this).ConfigureAwait(false);
-            if (Loads is { IsRunning: true })
-            {
-                const string NotAwaited = "the commit's UpdateAsync or LoadAsync still runs: await it before you return";
-                throw Loads.Refusals.AreRequired ? new MistakeException(NotAwaited) : new InvalidOperationException(NotAwaited);
-            }
-
-            if (Loads is { Refusals.AreRequired: true, Thrown: { } ignored })
-            {
-                ExceptionDispatchInfo.Throw(Loads.Failure ?? MistakeException.Doomed(ignored));
-            }
+            Transaction?.RequireSound();
+        }
+        catch (Exception thrown) when (ExceptionOrigins.Note(thrown, ExceptionOrigin.Decision))
+        {
+            throw;
         }
         finally
         {
-            _isClosed = true;
+            Draft.Close(HandlerSpace is null ? $"the function {Closed}" : $"the handler {Closed}");
         }
     }
 
     /// <summary>As <see cref="FillAsync"/>, for the function of a <c>CommitAsync</c>.</summary>
     internal async Task FillInFunctionAsync(Func<AtomicCommit, Task> fill)
     {
-        AppendGuard.BeginFunction(isRunning: () => !_isClosed);
+        AppendGuard.BeginFunction(isRunning: () => !Draft.IsClosed);
         await FillAsync(fill).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the code that fills the commit. Its exception counts only if its loads held together.</summary>
-    internal async Task<DecisionAttempt> OutcomeOfAsync(Task filling)
-    {
-        try
-        {
-            await filling.ConfigureAwait(false);
-            return DecisionAttempt.Done;
-        }
-        catch (Exception thrown) when (thrown == Loads?.Failure)
-        {
-            return Loads.Refusals.AreRequired && thrown is ActorClusterException failed
-                ? DecisionAttempt.Of(failed)
-                : DecisionAttempt.Thrown(thrown);
-        }
-        catch (Exception thrown) when (thrown is not OutOfMemoryException)
-        {
-            var outcome = DecisionAttempt.Thrown(thrown);
-            return Loads is null ? outcome : await Loads.ConfirmAsync(outcome).ConfigureAwait(false);
-        }
-    }
+    private static string TopicOf<T>()
+        where T : class => AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
 
-    private Task<T?> RunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>>? decide)
+    private static string KeyOf<T>(object id)
         where T : class
     {
-        var (loads, topic, key) = StreamOf<T>(id);
-        return loads.RunInOrderAsync(() => DecideAsync(loads, topic, id, key, requestId, decide));
-    }
-
-    private Task<DecisionResult<T>> TryRunAsync<T>(object id, string? requestId, Func<T?, IEnumerable<object>> decide)
-        where T : class
-    {
-        var (loads, topic, key) = StreamOf<T>(id);
-        return loads.RunInOrderAsync<DecisionResult<T>>(async () =>
-        {
-            try
-            {
-                return new(await DecideAsync(loads, topic, id, key, requestId, decide).ConfigureAwait(false), IsRefused: false);
-            }
-            catch (Exception refusal) when (loads.Failure is null && loads.Refusals.Find(refusal) is not null)
-            {
-                var state = await DecideAsync<T>(loads, topic, id, key, requestId: null, decide: null).ConfigureAwait(false);
-                return new(state, IsRefused: true) { Refusal = refusal };
-            }
-        });
-    }
-
-    private (CommitLoads Loads, string Topic, string Key) StreamOf<T>(object id)
-        where T : class
-    {
-        var loads = Loads ?? throw new InvalidOperationException(
-            "this commit cannot decide, because nothing would run it again after a conflict: "
-            + "use a handler's Commit, or the one that CommitAsync(async commit => ...) passes to your function");
-        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
         var key = id as string ?? StreamKey.Of(id);
         ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
-        RequireOwnScope();
-        return (loads, topic, key);
+        AggregateGuard.CheckId<T>(id);
+        return key;
     }
+
+    private static async Task<T?> StateAfterAsync<T>(Transaction transaction, Update<T> update)
+        where T : class => (await transaction.RunAsync(update).ConfigureAwait(false)).State;
+
+    private Update<T> LoadOf<T>(object id)
+        where T : class
+    {
+        var load = new Update<T>(TopicOf<T>(), KeyOf<T>(id), Decide: null);
+        RequireOwnScope();
+        AggregateGuard.CheckUse<T>(Transaction!.Loads.Calls, load.Topic);
+        return load;
+    }
+
+    private Update<T> UpdateOf<T>(object id, Func<T?, IEnumerable<object>> decide)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return LoadOf<T>(id) with { Decide = state => Task.FromResult(decide(state)) };
+    }
+
+    /// <summary>The call also checks its arguments in the transaction, so that each of its exceptions dooms the commit.</summary>
+    private Task<TResult> RunAsync<TResult>(Func<Transaction, Task<TResult>> call) =>
+        Transaction?.RunInOrderAsync(call) ?? throw ExceptionOrigins.OfClient(new InvalidOperationException(
+            "this commit cannot decide, because nothing would run it again after a conflict: "
+            + "use a handler's Commit, or the one that CommitAsync(async commit => ...) passes to your function"));
 }

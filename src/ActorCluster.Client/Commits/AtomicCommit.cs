@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client.Commits;
+using ActorCluster.Client.Commits.Stores;
 using ActorCluster.Client.Topics.Declarations;
-using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -26,39 +26,23 @@ namespace ActorCluster.Client;
 /// </example>
 public sealed partial class AtomicCommit
 {
-    private readonly List<Action<P.CommitRequest, ValueSerializer>> _items = [];
-    private readonly List<EventBatch> _batches = [];
-    private readonly CommitOrigins _origins = new();
-    private readonly List<string> _randomIds = [];
-    private bool _startsWorkflows;
-    private volatile bool _isClosed;
-
     /// <summary>How many conditions, loads, key writes, publishes and starts were added.</summary>
-    public int Count => _items.Count;
+    public int Count => Draft.Count;
 
-    /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
-    internal bool IsOfHandler => HandlerSpace is not null;
+    /// <summary>The commit of an event that no handler has received. Nothing would send it, so it takes nothing.</summary>
+    internal static AtomicCommit None { get; } =
+        new() { Draft = new CommitDraft().Close("only the event of an ITopicHandler<T> has a commit") };
+
+    /// <summary>The message.</summary>
+    internal CommitDraft Draft { get => field ??= new(); init; }
+
+    /// <summary>Null unless the commit belongs to a handler, or to a function that runs again after a conflict.</summary>
+    internal Transaction? Transaction { get; init; }
 
     /// <summary>The space of the event that a handler's commit acknowledges; null for any other commit.</summary>
     internal string? HandlerSpace { get; init; }
 
-    /// <summary>
-    /// Gives the headers for a part when it is added, if the commit is sent from another flow than the application's. Null: the whole
-    /// commit gets them when it is sent.
-    /// </summary>
-    internal Func<AddedHeaders?>? HeadersOfParts { get; init; }
-
-    /// <summary>The commit of an event that no handler has received. Nothing would send it, so it takes nothing.</summary>
-    internal static AtomicCommit None { get; } = new() { _isClosed = true };
-
-    internal IReadOnlyList<EventBatch> Batches => _batches;
-
-    /// <summary>The cluster compares such a commit with earlier ones by its message IDs, so none of them may be derived.</summary>
-    internal bool HasOwnMessageIds =>
-        _batches.Exists(batch => !batch.HasRandomIds && batch.Events.Any(each => each.MessageId is { Length: > 0 }));
-
-    /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
-    internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
+    private string Owner => HandlerSpace is null ? "function" : "handler";
 
     /// <summary>Requires that a key does not exist.</summary>
     public AtomicCommit IfMissing(Bytes key) => If(key, new() { Exists = false });
@@ -73,20 +57,20 @@ public sealed partial class AtomicCommit
     public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, new() { Value = CopyOf(value) });
 
     /// <summary>Requires that a key was not written since it was read. Unlike a version, this notices a key that was recreated.</summary>
-    public AtomicCommit IfUnchanged(KeyValue read)
+    public AtomicCommit IfUnchanged(KeyValue read) => Add(draft =>
     {
         ArgumentNullException.ThrowIfNull(read);
-        _origins.Add(read.Origin, "key", read.Key);
-        return If(read.Key, new() { ModRevision = read.ModRevision });
-    }
+        If(read.Key, new() { ModRevision = read.ModRevision });
+        draft.Origins.Add(read.Origin, "key", read.Key);
+    });
 
     /// <summary>Requires that a lock is still held.</summary>
-    public AtomicCommit IfHeld(IHeldLock held)
+    public AtomicCommit IfHeld(IHeldLock held) => Add(draft =>
     {
         ArgumentNullException.ThrowIfNull(held);
-        _origins.Add((held as HeldLock)?.Origin, "lock", held.Key);
-        return If(held.Key, new() { CreateRevision = held.Token });
-    }
+        If(held.Key, new() { CreateRevision = held.Token });
+        draft.Origins.Add((held as HeldLock)?.Origin, "lock", held.Key);
+    });
 
     /// <summary>Writes a string or bytes to a key. With a lease, the key is deleted when the lease ends.</summary>
     public AtomicCommit Put(Bytes key, Bytes value, IKeyLease? lease = null) => AddPut(key, _ => value, lease);
@@ -96,25 +80,25 @@ public sealed partial class AtomicCommit
         AddPut(key, value is string ? values => values.WriteKeyValue(value) : new CapturedValue(value).WriteWith, lease);
 
     /// <summary>Deletes a key if it exists.</summary>
-    public AtomicCommit Delete(Bytes key) => Add((request, _) => request.Delete.Add(CopyOf(key)));
+    public AtomicCommit Delete(Bytes key) => Add(draft => draft.Add((request, _) => request.Delete.Add(CopyOf(key))));
 
     /// <summary>Appends a declared event to its topic.</summary>
     /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
-    public AtomicCommit Publish(string key, object data) => Publish(DeclaredTopic.NameFor(data), key, data);
+    public AtomicCommit Publish(string key, object data) => Add(_ => Publish(DeclaredTopic.NameFor(data), key, data));
 
     /// <summary>Stores a declared event with the commit, and appends it to its topic after a delay.</summary>
     /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
     public AtomicCommit PublishLater(string key, object data, TimeSpan delay) =>
-        PublishLater(DeclaredTopic.NameFor(data), key, data, delay);
+        Add(_ => PublishLater(DeclaredTopic.NameFor(data), key, data, delay));
 
     /// <summary>Stores a declared event with the commit, and appends it to its topic at a time.</summary>
     /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
     public AtomicCommit PublishLater(string key, object data, DateTimeOffset at) =>
-        PublishLater(DeclaredTopic.NameFor(data), key, data, at);
+        Add(_ => PublishLater(DeclaredTopic.NameFor(data), key, data, at));
 
     /// <summary>Appends one or more events to a topic.</summary>
     /// <exception cref="ArgumentException">A declared event's key was passed in place of the topic.</exception>
-    public AtomicCommit Publish(string topic, params NewEvent[] events)
+    public AtomicCommit Publish(string topic, params NewEvent[] events) => Add(_ =>
     {
         ArgumentNullException.ThrowIfNull(events);
         foreach (var each in events)
@@ -122,36 +106,30 @@ public sealed partial class AtomicCommit
             each.RefuseKeyAsTopic(topic);
         }
 
-        return Publish(new EventBatch(topic, events));
-    }
+        Publish(new EventBatch(topic, events));
+    });
 
     /// <summary>Appends an object to a topic, as an event whose type is the name of its class.</summary>
     /// <inheritdoc cref="NewEvent.For" path="/exception"/>
-    public AtomicCommit Publish(string topic, string key, object data) => Publish(topic, NewEvent.For(key, data));
+    public AtomicCommit Publish(string topic, string key, object data) => Add(_ => Publish(topic, NewEvent.For(key, data)));
 
     /// <summary>Stores an object with the commit, and appends it to a topic after a delay.</summary>
     /// <inheritdoc cref="NewEvent.For" path="/exception"/>
     public AtomicCommit PublishLater(string topic, string key, object data, TimeSpan delay) =>
-        Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { Delay = delay });
+        Add(_ => Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { Delay = delay }));
 
     /// <summary>Stores an object with the commit, and appends it to a topic at a time; at once if that has passed.</summary>
     /// <inheritdoc cref="NewEvent.For" path="/exception"/>
     public AtomicCommit PublishLater(string topic, string key, object data, DateTimeOffset at) =>
-        Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { DeliverAt = at });
+        Add(_ => Publish(new EventBatch(topic, [NewEvent.For(key, data)]) { DeliverAt = at }));
 
     /// <summary>Appends events to a topic. An expected offset is a condition of the whole commit.</summary>
-    public AtomicCommit Publish(EventBatch batch)
+    public AtomicCommit Publish(EventBatch batch) => Add(draft =>
     {
         ArgumentNullException.ThrowIfNull(batch);
-        NewEvent[] events = [.. batch.Events];
-        batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
-        if (HeadersOfParts?.Invoke() is { } headers)
-        {
-            events = Array.ConvertAll(events, headers.AddTo);
-        }
-
-        return AddBatch(batch with { Events = events });
-    }
+        NewEvent[] events = draft.HeadersOfParts?.Invoke() is { } headers ? [.. batch.Events.Select(headers.AddTo)] : [.. batch.Events];
+        draft.Add(batch with { Events = events, ExpectedVersions = batch.ExpectedVersions?.ToDictionary() });
+    });
 
     /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>
     /// <param name="definition">The name of a definition that the nodes know.</param>
@@ -163,12 +141,12 @@ public sealed partial class AtomicCommit
 
     /// <summary>Starts a saga in a trace other than the commit's, as an outbox does.</summary>
     /// <inheritdoc cref="StartSaga(string, object?, string?)" path="/param"/>
-    public AtomicCommit StartSaga(string definition, object? input, string? id, ActivityContext trace)
+    public AtomicCommit StartSaga(string definition, object? input, string? id, ActivityContext trace) => Add(draft =>
     {
         ArgumentNullException.ThrowIfNull(definition);
-        id ??= NewRandomId();
+        id ??= draft.NewRandomId();
         var captured = input is null or string ? null : new CapturedValue(input);
-        return Add((request, values) => request.Start.Add(new P.SagaStart
+        draft.Add((request, values) => request.Start.Add(new P.SagaStart
         {
             Definition = Checked(definition),
             Id = Checked(id),
@@ -176,7 +154,7 @@ public sealed partial class AtomicCommit
             Traceparent = ParentOf(trace),
             Tracestate = Checked(trace.TraceState),
         }));
-    }
+    });
 
     /// <summary>Starts an instance of a workflow. An ID that is taken is a conflict, unless the whole commit is a repeat.</summary>
     /// <param name="name">The workflow's name.</param>
@@ -192,7 +170,7 @@ public sealed partial class AtomicCommit
     /// <summary>Starts a workflow in a trace other than the commit's, as an outbox does.</summary>
     /// <inheritdoc cref="StartWorkflow(string, object?, string?, string?)" path="/param"/>
     public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace) =>
-        StartWorkflow(name, input, id, version, trace, HeadersOfParts?.Invoke()?.PassedOn);
+        StartWorkflow(name, input, id, version, trace, Draft.HeadersOfParts?.Invoke()?.PassedOn);
 
     /// <summary>
     /// Starts a workflow under an ID that may have served before. An instance of the same workflow that has ended without a problem is
@@ -202,41 +180,11 @@ public sealed partial class AtomicCommit
     /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
     /// <param name="id">The instance's ID.</param>
     /// <param name="version">The workflow's version; null for none.</param>
-    public AtomicCommit StartWorkflowAnew(string name, object? input, string id, string? version = null)
+    public AtomicCommit StartWorkflowAnew(string name, object? input, string id, string? version = null) => Add(draft =>
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        return StartWorkflow(name, input, id, version, default, HeadersOfParts?.Invoke()?.PassedOn, isAnew: true);
-    }
-
-    /// <summary>Starts a workflow that passes these headers on.</summary>
-    internal AtomicCommit StartWorkflow(
-        string name, object? input, string? id, string? version, ActivityContext trace, Dictionary<string, string>? headers,
-        bool isAnew = false)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        id ??= NewRandomId();
-        _startsWorkflows = true;
-        var captured = input is null ? null : new CapturedValue(input);
-        return Add((request, values) =>
-        {
-            var start = new P.WorkflowStart
-            {
-                Name = Checked(name),
-                Id = Checked(id),
-                Input = captured is null ? ByteString.Empty : JsonOf("input", captured.WriteWith(values.ForWorkflows)),
-                Traceparent = ParentOf(trace),
-                Tracestate = Checked(trace.TraceState),
-                Anew = isAnew,
-            };
-            if (version is not null)
-            {
-                start.Version = Checked(version);
-            }
-
-            HeaderTags.Add(start.Tags, headers);
-            request.StartWorkflows.Add(start);
-        });
-    }
+        StartWorkflow(name, input, id, version, default, draft.HeadersOfParts?.Invoke()?.PassedOn, isAnew: true);
+    });
 
     /// <summary>Raises an external event in a workflow instance. The commit fails unless the instance was running before it.</summary>
     /// <param name="instanceId">The instance's ID.</param>
@@ -259,19 +207,18 @@ public sealed partial class AtomicCommit
     /// </summary>
     /// <param name="instanceId">The instance's ID.</param>
     /// <param name="reason">Appears in the instance's status; null for none.</param>
-    public AtomicCommit CancelWorkflow(string instanceId, string? reason = null)
+    public AtomicCommit CancelWorkflow(string instanceId, string? reason = null) => Add(draft =>
     {
         ArgumentException.ThrowIfNullOrEmpty(instanceId);
-        return Add((request, _) =>
-            request.CancelWorkflows.Add(new P.WorkflowCancel { Id = Checked(instanceId), Reason = Checked(reason) }));
-    }
+        draft.Add((request, _) => request.CancelWorkflows.Add(new P.WorkflowCancel { Id = Checked(instanceId), Reason = Checked(reason) }));
+    });
 
     /// <summary>
     /// Cancels a key's delayed events of a declared class, if they still wait. Events that this commit delays are not affected.
     /// </summary>
     /// <typeparam name="TEvent">The class, or a base type of several. The types that it upcasts count too.</typeparam>
     /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
-    public AtomicCommit CancelDelayed<TEvent>(string key)
+    public AtomicCommit CancelDelayed<TEvent>(string key) => Add(_ =>
     {
         var topic = DeclaredTopic.NameOf(typeof(TEvent));
         var reader = EventReaders<TEvent>.Strict!;
@@ -280,22 +227,79 @@ public sealed partial class AtomicCommit
         {
             CancelDelayed(topic, key, type);
         }
-
-        return this;
-    }
+    });
 
     /// <summary>Cancels a key's delayed events, if they still wait. Events that this commit delays are not affected.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="key">The key.</param>
     /// <param name="type">Only events of this type; null or empty: all.</param>
-    public AtomicCommit CancelDelayed(string topic, string key, string? type = null)
+    public AtomicCommit CancelDelayed(string topic, string key, string? type = null) => Add(draft =>
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        return Add((request, _) =>
+        draft.Add((request, _) =>
             request.CancelDelayed.Add(new P.DelayedEvents { Topic = Checked(topic), Key = Checked(key), Type = Checked(type) }));
-    }
+    });
 
-    private static bool AppendsTo(EventBatch batch, string topic) => batch.Topic == topic && batch is { Delay: null, DeliverAt: null };
+    /// <summary>
+    /// Forgets a stream, as <see cref="IStreamsClient.ForgetAsync"/> does. In a handler, that can be the stream of its own event. The
+    /// commit cannot also append to the stream. A workflow's commit cannot forget: call <c>ForgetAsync</c> in an activity.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="workflowIds">Further instances to purge; null for none.</param>
+    public AtomicCommit Forget(string topic, string key, IEnumerable<string>? workflowIds = null) => Add(draft =>
+    {
+        var stream = StreamsClient.ToForget(topic, key, workflowIds);
+        draft.Add((request, _) => request.Forget.Add(stream));
+    });
+
+    /// <summary>Forgets the stream of an aggregate.</summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="workflowIds">Further instances to purge; null for none.</param>
+    /// <exception cref="InvalidOperationException">The class has no declared events.</exception>
+    public AtomicCommit Forget<T>(object id, IEnumerable<string>? workflowIds = null)
+        where T : class => Add(_ => Forget(TopicOf<T>(), KeyOf<T>(id), workflowIds));
+
+    /// <summary>Starts a workflow that passes these headers on.</summary>
+    internal AtomicCommit StartWorkflow(
+        string name, object? input, string? id, string? version, ActivityContext trace, Dictionary<string, string>? headers,
+        bool isAnew = false) => Add(draft =>
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        id ??= draft.NewRandomId();
+        draft.StartsWorkflows = true;
+        var captured = input is null ? null : new CapturedValue(input);
+        draft.Add((request, values) =>
+        {
+            var start = new P.WorkflowStart
+            {
+                Name = Checked(name),
+                Id = Checked(id),
+                Input = captured is null ? ByteString.Empty : JsonOf("input", captured.WriteWith(values.ForWorkflows)),
+                Traceparent = ParentOf(trace),
+                Tracestate = Checked(trace.TraceState),
+                Anew = isAnew,
+            };
+            if (version is not null)
+            {
+                start.Version = Checked(version);
+            }
+
+            HeaderTags.Add(start.Tags, headers);
+            request.StartWorkflows.Add(start);
+        });
+    });
+
+    /// <exception cref="InvalidOperationException">The client sends this commit by itself, so it would be applied twice.</exception>
+    internal void RequireOwnedByCaller()
+    {
+        if (HandlerSpace is not null || Transaction is not null)
+        {
+            throw ExceptionOrigins.OfClient(
+                new InvalidOperationException($"a {Owner}'s commit is applied when the {Owner} returns: do not commit it yourself"));
+        }
+    }
 
     private static ByteString CopyOf(Bytes bytes) => ByteString.CopyFrom(bytes.Span);
 
@@ -304,67 +308,50 @@ public sealed partial class AtomicCommit
     private static string ParentOf(ActivityContext trace) =>
         trace == default ? "" : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
 
-    private List<NewEvent> EventsOfStream(string topic, string key) =>
-        [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
-
-    private AtomicCommit AddBatch(EventBatch batch)
-    {
-        var index = _batches.Count;
-        Add((request, values) =>
-            request.Publish.Add(RequestOf(_batches[index] with { Events = [.. batch.Events.Select(each => each.With(values))] })));
-        _batches.Add(batch);
-        return this;
-    }
-
-    private AtomicCommit AddRaise(string instanceId, string name, object? data, bool ifRunning)
+    private AtomicCommit AddRaise(string instanceId, string name, object? data, bool ifRunning) => Add(draft =>
     {
         ArgumentException.ThrowIfNullOrEmpty(instanceId);
         ArgumentException.ThrowIfNullOrEmpty(name);
         var captured = data is null ? null : new CapturedValue(data);
-        return Add((request, values) => request.RaiseEvents.Add(new P.RaisedEvent
+        draft.Add((request, values) => request.RaiseEvents.Add(new P.RaisedEvent
         {
             Id = Checked(instanceId),
             Name = Checked(name),
             Data = captured is null ? ByteString.Empty : JsonOf("data", captured.WriteWith(values.ForWorkflows)),
             IfRunning = ifRunning,
         }));
-    }
-
-    private string NewRandomId()
-    {
-        _randomIds.Add($"{Guid.NewGuid():N}");
-        return _randomIds[^1];
-    }
+    });
 
     private AtomicCommit If(Bytes key, P.KeyCondition condition) =>
-        Add((request, _) => request.Conditions.Add(new P.KeyCondition(condition) { Key = CopyOf(key) }));
+        Add(draft => draft.Add((request, _) => request.Conditions.Add(new P.KeyCondition(condition) { Key = CopyOf(key) })));
 
-    private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease)
+    private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease) => Add(draft =>
     {
-        _origins.Add((lease as KeyLease)?.Origin, "the lease for key", key);
-        return Add((request, values) =>
+        draft.Add((request, values) =>
             request.Put.Add(new P.KeyPut { Key = CopyOf(key), Value = CopyOf(valueOf(values)), Lease = lease?.Id ?? 0 }));
-    }
+        draft.Origins.Add((lease as KeyLease)?.Origin, "the lease for key", key);
+    });
 
-    private AtomicCommit Add(Action<P.CommitRequest, ValueSerializer> item)
+    /// <summary>Adds a part. If its arguments are wrong, that is a bug of the caller, and never its refusal.</summary>
+    private AtomicCommit Add(Action<CommitDraft> add)
     {
-        if (_isClosed)
+        try
         {
-            throw new InvalidOperationException(IsOfHandler || Loads is not null
-                ? $"the {(IsOfHandler ? "handler" : "function")} has returned, and its commit is closed: await all work that adds to it"
-                : "only the event of an ITopicHandler<T> has a commit");
+            RequireOwnScope();
+            add(Draft);
+            return this;
         }
-
-        RequireOwnScope();
-        _items.Add(item);
-        return this;
+        catch (Exception thrown) when (ExceptionOrigins.Note(thrown, ExceptionOrigin.Client))
+        {
+            throw;
+        }
     }
 
     private void RequireOwnScope()
     {
-        if (!IsOfHandler)
+        if (HandlerSpace is null)
         {
-            Loads?.RequireOwnScope();
+            Transaction?.RequireOwnScope();
         }
         else if (SpaceScope.Current is { } space && space != HandlerSpace)
         {

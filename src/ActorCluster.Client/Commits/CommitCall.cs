@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 
@@ -16,4 +16,16 @@ internal static class CommitCall
     /// <exception cref="CallFailedException">It has failed.</exception>
     public static Task<CommitResponse> CommitAsync(this NodeCalls node, CommitRequest request, CancellationToken cancellation) =>
         node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation);
+
+    /// <summary>Sends a commit that neither a handler nor a workflow makes.</summary>
+    public static async Task<CommitResult> SendAsync(ClusterCalls calls, CommitDraft draft, CancellationToken cancellation)
+    {
+        var request = draft.ToRequest(calls.Values, draft.CollectHeaders(calls));
+        HandlerLoads.In(calls.Space)?.RefuseOwnStream(request.Forget);
+        HandlerLoads.In(calls.Space)?.Forget(draft.Batches);
+        var bound = await draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        var attempts = new Attempts(bound, draft.Repetition) { Call = Route };
+        var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
+        return CommitResult.Of(request, response);
+    }
 }

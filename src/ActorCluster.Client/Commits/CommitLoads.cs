@@ -1,32 +1,38 @@
-using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Client.Commits.Batching;
 using ActorCluster.Client.Commits.Decisions;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Commits;
 
-/// <summary>The streams that one commit decides on. Each is read once, however many decisions it gets.</summary>
+/// <summary>
+/// The streams of one transaction. Each is opened once, however many decisions it gets: from its batch, from the cache, or by a read.
+/// <para>
+/// Nobody knows yet whether a request's first decision will be its only one, so it joins its stream's batch. The transaction leaves that
+/// batch when it opens another stream or loads one, and when it turns out to have other parts.
+/// </para>
+/// </summary>
 /// <param name="calls">The client, in the commit's space.</param>
 /// <param name="cancellation">Gives up.</param>
 internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancellation)
 {
     private const int MaxParallelReads = 64;
 
-    private readonly Dictionary<(string Topic, string Key, Type Aggregate), FoldedStream> _loaded = [];
+    /// <summary>A longer key is read alone, which refuses a key that no later page could name.</summary>
+    private const int MaxLengthOfSharedKey = 256;
+
+    private readonly Dictionary<(string Topic, string Key, Type Aggregate), OpenStream> _byName = [];
 
     /// <summary>The same in their order. A load that was not awaited may add to it while the others are confirmed.</summary>
-    private readonly ConcurrentQueue<(string Topic, string Key, FoldedStream Stream, bool IsUnread)> _inOrder = [];
-    private readonly SemaphoreSlim _oneAtATime = new(initialCount: 1);
-    private readonly string _space = calls.Space ?? SpaceScope.Default;
-    private readonly string? _firstScope = SpaceScope.Current;
-    private int _running;
+    private ImmutableList<OpenStream> _inOrder = [];
+
+    private OpenStream? _first;
 
     /// <summary>All loads reach the same incarnation of the space.</summary>
-    public ClusterCalls Calls => field ??= calls.Bound();
+    public ClusterCalls Calls { get; } = calls.Bound();
 
     /// <summary>Those of the host, with the defaults of the host or of the commit's workflow.</summary>
     public required Refusals Refusals { get; init; }
@@ -34,99 +40,105 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     /// <summary>The streams at which the commit keeps losing, and how long other instances are to wait for it.</summary>
     public (List<StreamName> Streams, TimeSpan Time)? Claim { get; init; }
 
+    /// <summary>How the first decision joins its stream's batch; null if it must not.</summary>
+    public BatchTerms? Batching { get; init; }
+
     /// <summary>Whether the commit's code has run before, or one of its decisions has.</summary>
     public bool IsRepeated { get; set; }
 
+    /// <summary>Whether the transaction has begun with a decision, and has needed no other stream and no stored state since.</summary>
+    public bool MayShare { get; private set; }
+
+    public IReadOnlyList<OpenStream> Streams => _inOrder;
+
+    public OpenStream? OnlyStream => MayShare && _inOrder.Count == 1 ? _first : null;
+
     /// <summary>Whether a decision has added events to a cached state that only the commit's conditions can confirm.</summary>
-    public bool HasUnread => _inOrder.Any(load => load.IsUnread);
-
-    /// <summary>The first exception of a load or an update; null if none has thrown.</summary>
-    public Exception? Thrown { get; private set; }
-
-    /// <summary>Whether the application has begun a load or an update that has not ended.</summary>
-    public bool IsRunning => Volatile.Read(ref _running) > 0;
+    public bool HasUnread => _inOrder.Exists(stream => stream.IsUnread);
 
     /// <summary>Why a stream could not be loaded; null if all could. Unlike a refusal, it says nothing about the state.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>Code that enters another space's scope expects to reach that space, but the commit has one log.</summary>
-    public void RequireOwnScope()
+    public OpenStream<T>? Find<T>(string topic, string key)
+        where T : class => (OpenStream<T>?)_byName.GetValueOrDefault((topic, key, typeof(T)));
+
+    /// <summary>From now on, the commit depends on the stream.</summary>
+    public void Add(OpenStream stream)
     {
-        if (SpaceScope.Current is { } entered && entered != _firstScope && entered != _space)
-        {
-            throw new InvalidOperationException(
-                $"the commit belongs to space '{_space}', and cannot go on in the scope of '{entered}'. "
-                + "No commit spans two spaces: write there with an idempotent commit of its own");
-        }
+        _byName[(stream.Topic, stream.Key, stream.Aggregate)] = stream;
+        _inOrder = _inOrder.Add(stream);
     }
 
-    /// <summary>Runs the application's calls in their order, so that it can pass several to <c>Task.WhenAll</c>.</summary>
-    public async Task<TResult> RunInOrderAsync<TResult>(Func<Task<TResult>> call)
-    {
-        Interlocked.Increment(ref _running);
-        await _oneAtATime.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-        try
-        {
-            return await call().ConfigureAwait(false);
-        }
-        catch (Exception thrown)
-        {
-            Thrown ??= thrown;
-            throw;
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _running);
-            _oneAtATime.Release();
-        }
-    }
-
-    /// <returns>Null unless <see cref="LoadAsync"/> has returned the stream before.</returns>
-    public FoldedStream<T>? Find<T>(string topic, string key)
-        where T : class => (FoldedStream<T>?)_loaded.GetValueOrDefault((topic, key, typeof(T)));
-
-    /// <summary>A cached state for a decision's first run. It counts as loaded only after <see cref="Add"/>.</summary>
-    public FoldedStream<T>? FindUnread<T>(string topic, string key)
-        where T : class =>
-        IsRepeated || !Refusals.AreRequired ? null : UnreadStates.Of(calls).Find<T>(Calls, topic, key, expectsNew: false);
-
-    public void Add<T>(string topic, string key, FoldedStream<T> stream, bool isUnread)
+    /// <param name="update">The stream's first call.</param>
+    /// <param name="mayBeUnread">Whether a decision may run on the cached state.</param>
+    /// <param name="isFirstPart">Whether the commit is still empty.</param>
+    public async Task<OpenStream<T>> OpenAsync<T>(Update<T> update, bool mayBeUnread, bool isFirstPart)
         where T : class
     {
-        _loaded[(topic, key, typeof(T))] = stream;
-        _inOrder.Enqueue((topic, key, stream, isUnread));
+        var (topic, key, decide) = update;
+        MayShare = isFirstPart && decide is not null && Batching is not null;
+        if (MayShare)
+        {
+            var stream = await NoteFailureAsync(JoinAsync(update)).ConfigureAwait(false);
+            _first = stream;
+            return stream;
+        }
+
+        await LeaveBatchAsync().ConfigureAwait(false);
+        return (mayBeUnread && decide is not null ? FindUnread(update) : null)
+            ?? await NoteFailureAsync(ReadAsync<T>(topic, key)).ConfigureAwait(false);
     }
 
-    /// <summary>The application may act on a state that it loads, so a cached one is read after all.</summary>
-    /// <exception cref="ActorClusterException">The stream has changed. The commit's code will run again.</exception>
-    public async Task RequireReadAsync(string topic, string key, FoldedStream stream)
+    /// <summary>Reads a stream whose cached state has led to no events.</summary>
+    public Task<OpenStream<T>> ReopenAsync<T>(OpenStream<T> unread, Update<T> update)
+        where T : class
     {
-        var isUnread = _inOrder.Any(load => load.IsUnread && ReferenceEquals(load.Stream, stream));
-        if (isUnread && await NoteFailureAsync(ChangeOfAsync(topic, key, stream, isUnread)).ConfigureAwait(false) is { } change)
+        IsRepeated = true;
+        unread.TryHandIn(null);
+        return OpenAsync(update, mayBeUnread: false, isFirstPart: MayShare);
+    }
+
+    /// <summary>Reads the streams that are not open yet together. Any that it leaves out is read by its own update.</summary>
+    public async Task<List<OpenStream<T>>> OpenManyAsync<T>(List<Update<T>> updates)
+        where T : class
+    {
+        MayShare = false;
+        await LeaveBatchAsync().ConfigureAwait(false);
+
+        // Only the read of a single stream can claim it.
+        var missing = updates.Where(each => each.Key.Length <= MaxLengthOfSharedKey && Find<T>(each.Topic, each.Key) is null);
+        List<string> keys = Claim?.Time > TimeSpan.Zero ? [] : [.. missing.Select(each => each.Key).Distinct()];
+        return keys.Count == 0 ? [] : await NoteFailureAsync(ReadManyAsync<T>(updates[0].Topic, keys)).ConfigureAwait(false);
+    }
+
+    /// <summary>The application may act on a state that it loads, so one from the cache or from a batch is confirmed first.</summary>
+    /// <exception cref="ActorClusterException">The stream has changed. The commit's code will run again.</exception>
+    public async Task RequireStoredAsync(OpenStream stream)
+    {
+        MayShare = false;
+        var change = await LeaveBatchAsync().ConfigureAwait(false);
+        change ??= stream.IsUnread ? await NoteFailureAsync(ChangeOfAsync(stream)).ConfigureAwait(false) : null;
+        if (change is not null)
         {
             throw change.Cause!;
         }
     }
 
-    public async Task<(FoldedStream<T> Stream, T? State)> LoadAsync<T>(string topic, string key)
+    /// <summary>A fold with a state of its own, which begins with the stream's loaded state.</summary>
+    public ValueTask<Fold<T>> BeginAfterAsync<T>(OpenStream<T> stream, FoldPurpose purpose)
         where T : class
     {
-        var claim = Claim is var (streams, time) && streams.Contains(new(Calls.Space, topic, key)) ? time : TimeSpan.Zero;
-        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim, IsRepeated = IsRepeated };
-        var loaded = await NoteFailureAsync(loader.LoadForUpdateAsync(cancellation)).ConfigureAwait(false);
-        Add(topic, key, loaded.Stream, isUnread: false);
-        return loaded;
+        var loader = new AggregateLoader<T>(stream.Calls, stream.Topic, stream.Key);
+        var beginning = loader.BeginAfterAsync((FoldedStream<T>)stream.Loaded, purpose, cancellation);
+        return beginning.IsCompletedSuccessfully ? beginning : new(NoteFailureAsync(beginning.AsTask()));
     }
 
-    /// <summary>A new object with the state after events that are not stored yet. It throws what their <c>Apply</c> throws.</summary>
-    public async Task<T?> StateAfterAsync<T>(string topic, string key, FoldedStream<T> stream, IEnumerable<NewEvent> events)
-        where T : class
-    {
-        var loader = new AggregateLoader<T>(Calls, topic, key);
-        var fold = await NoteFailureAsync(loader.BeginAfterAsync(stream, FoldPurpose.Read, cancellation).AsTask()).ConfigureAwait(false);
-        loader.ApplyNew(fold, events.Select(each => EventWire.WireOf(each.With(Calls.Values), copies: false)));
-        return fold.State;
-    }
+    /// <summary>Lets the first stream's batch go on. Call it at the end of each attempt.</summary>
+    public void Release() => _first?.TryHandIn(null);
+
+    /// <returns>Null, or else the lost race of the commits whose events the first stream's state has.</returns>
+    public async ValueTask<DecisionAttempt?> LeaveBatchAsync() =>
+        _first is null || await _first.LeaveBatchAsync(cancellation).ConfigureAwait(false) ? null : ChangeOf(_first);
 
     /// <summary>
     /// Confirms an outcome that sends no commit, without a write. The loads ran one after the other, and no version returns. So if each
@@ -136,19 +148,28 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     /// <returns>The outcome, or else why it does not count.</returns>
     public async Task<DecisionAttempt> ConfirmAsync(DecisionAttempt outcome)
     {
-        var loads = _inOrder.ToArray();
-        var isLastRead = loads is [] or [.., { IsUnread: false }];
-        if ((loads.Length <= 1 && isLastRead) || (outcome.Cause is not null && cancellation.IsCancellationRequested))
+        if (outcome.Cause is not null && cancellation.IsCancellationRequested)
+        {
+            return outcome;
+        }
+
+        if (await LeaveBatchAsync().ConfigureAwait(false) is { } overtaken)
+        {
+            return overtaken;
+        }
+
+        var streams = _inOrder;
+        var isLastRead = streams is [] or [.., { IsUnread: false }];
+        if (streams.Count <= 1 && isLastRead)
         {
             return outcome;
         }
 
         try
         {
-            foreach (var some in loads.SkipLast(outcome.Cause is not null && isLastRead ? 1 : 0).Chunk(MaxParallelReads))
+            foreach (var some in streams.SkipLast(outcome.Cause is not null && isLastRead ? 1 : 0).Chunk(MaxParallelReads))
             {
-                var reads = some.Select(load => ChangeOfAsync(load.Topic, load.Key, load.Stream, load.IsUnread));
-                var changes = await Task.WhenAll(reads).ConfigureAwait(false);
+                var changes = await Task.WhenAll(some.Select(ChangeOfAsync)).ConfigureAwait(false);
                 if (Array.Find(changes, change => change is not null) is { } first)
                 {
                     return first;
@@ -164,16 +185,78 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         }
     }
 
-    private async Task<DecisionAttempt?> ChangeOfAsync(string topic, string key, FoldedStream loaded, bool isUnread)
-    {
-        var now = await new StreamPages(Calls).ReadFirstAsync(topic, new(key, loaded), snapshot: null, cancellation)
-            .ConfigureAwait(false);
-        var isSameStream = isUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
-        var isUnchanged = isSameStream && now.Version == loaded.Version;
-        return isUnchanged ? null : DecisionAttempt.Outdated($"key '{key}' of topic '{topic}' has changed") with
+    private static DecisionAttempt ChangeOf(OpenStream stream) =>
+        DecisionAttempt.Outdated($"key '{stream.Key}' of topic '{stream.Topic}' has changed") with
         {
-            Condition = new(FailedCondition.OfStream, topic, key, loaded.Version),
+            Condition = new(FailedCondition.OfStream, stream.Topic, stream.Key, stream.Loaded.Version),
         };
+
+    /// <summary>A commit that may yet need other streams does not wait for a batch behind the commits that hold this one.</summary>
+    private async Task<OpenStream<T>> JoinAsync<T>(Update<T> update)
+        where T : class
+    {
+        var (topic, key, _) = update;
+        var queues = StreamQueues.Of(calls);
+        if (!Batching!.IsOneUpdate && (!Refusals.AreRequired || queues.IsBusy([new(calls.Space, topic, key)])))
+        {
+            return FindUnread(update) ?? await ReadAsync<T>(topic, key).ConfigureAwait(false);
+        }
+
+        while (true)
+        {
+            var ticket = new Ticket(Batching, cancellation) { IsRepeated = IsRepeated, ExpectsNew = update.ExpectsNew };
+            queues.Join<T>(calls, topic, key, ticket);
+            if (await ticket.WaitAsync().ConfigureAwait(false) is { } basis)
+            {
+                return new(topic, key, basis, ticket);
+            }
+        }
+    }
+
+    private OpenStream<T>? FindUnread<T>(Update<T> update)
+        where T : class =>
+        !IsRepeated && Refusals.AreRequired && UnreadStates.Of(calls).Find<T>(Calls, update.Topic, update.Key, false) is { } cached
+            ? new(update.Topic, update.Key, new(Calls, cached) { IsUnread = true })
+            : null;
+
+    private async Task<OpenStream<T>> ReadAsync<T>(string topic, string key)
+        where T : class
+    {
+        var claim = Claim is var (streams, time) && streams.Contains(new(Calls.Space, topic, key)) ? time : TimeSpan.Zero;
+        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim, IsRepeated = IsRepeated };
+        var (stream, state) = await loader.LoadForUpdateAsync(cancellation).ConfigureAwait(false);
+        return new(topic, key, new(Calls, stream) { State = state });
+    }
+
+    private async Task<List<OpenStream<T>>> ReadManyAsync<T>(string topic, List<string> keys)
+        where T : class
+    {
+        List<OpenStream<T>> opened = [];
+        var snapshot = new StreamSnapshots<T>(Calls).Name;
+        while (opened.Count < keys.Count)
+        {
+            var wanted = keys[opened.Count..].ConvertAll(key => new WantedStream(key, LoaderOf(key).FindCached()));
+            var (pages, _) = await new StreamPages(Calls).ReadManyAsync(topic, wanted, snapshot, cancellation).ConfigureAwait(false);
+            foreach (var ((key, cached, _), page) in wanted.Zip(pages))
+            {
+                var (stream, state) = await LoaderOf(key).ContinueForUpdateAsync((FoldedStream<T>?)cached, page, cancellation)
+                    .ConfigureAwait(false);
+                opened.Add(new(topic, key, new(Calls, stream) { State = state }));
+            }
+        }
+
+        return opened;
+
+        AggregateLoader<T> LoaderOf(string key) => new(Calls, topic, key);
+    }
+
+    private async Task<DecisionAttempt?> ChangeOfAsync(OpenStream stream)
+    {
+        var loaded = stream.Loaded;
+        var now = await new StreamPages(Calls).ReadFirstAsync(stream.Topic, new(stream.Key, loaded), snapshot: null, cancellation)
+            .ConfigureAwait(false);
+        var isSameStream = stream.IsUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
+        return isSameStream && now.Version == loaded.Version ? null : ChangeOf(stream);
     }
 
     private async Task<TResult> NoteFailureAsync<TResult>(Task<TResult> loading)

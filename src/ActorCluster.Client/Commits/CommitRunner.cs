@@ -1,11 +1,16 @@
 using ActorCluster.Client.Commits.Batching;
 using ActorCluster.Client.Commits.Decisions;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Commits;
 
-/// <summary>Runs code that fills commits. After a lost race, it queues for their streams, and holds them until it is disposed of.</summary>
+/// <summary>
+/// The engine of all decisions. Each attempt runs the application's code in a new <see cref="Transaction"/>, and sends its draft. After a
+/// lost race, the runner queues for the streams, and holds them until it is disposed of.
+/// </summary>
 /// <param name="calls">Null for a handler whose commit cannot decide.</param>
 /// <param name="time">Measures the pauses.</param>
 /// <param name="cancellation">Gives up.</param>
@@ -24,6 +29,9 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
     /// <summary>Names the code for a test's fault mode; null if that repeats it elsewhere.</summary>
     protected virtual string? Name => null;
 
+    /// <summary>How the next commit may share an append. Null if it has more than its code adds, like an acknowledgement.</summary>
+    protected virtual BatchTerms? Batching => null;
+
     protected CancellationToken Cancellation => cancellation;
 
     public void Dispose()
@@ -32,43 +40,77 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
         hold?.Cancel();
     }
 
-    /// <summary>Runs the code, and adds its commits to <see cref="Commits"/>. The result is done if they may be sent.</summary>
+    /// <summary>Runs the code on commits of <see cref="NewCommit"/>. The result is done if they may be sent.</summary>
     protected abstract Task<DecisionAttempt> DecideAsync();
 
     protected abstract Task<DecisionAttempt> SendAsync();
 
-    protected CommitLoads? NewLoads(Refusals? refusals = null) =>
-        calls is null ? null : new(calls, cancellation)
+    /// <summary>Begins a commit of the current attempt.</summary>
+    /// <param name="headers">See <see cref="CommitDraft.HeadersOfParts"/>.</param>
+    /// <param name="refusals">Null for those of the host.</param>
+    /// <param name="handlerSpace">See <see cref="AtomicCommit.HandlerSpace"/>.</param>
+    protected AtomicCommit NewCommit(Func<AddedHeaders?>? headers, Refusals? refusals = null, string? handlerSpace = null)
+    {
+        var draft = new CommitDraft { HeadersOfParts = headers };
+        var loads = calls is null ? null : new CommitLoads(calls, cancellation)
         {
             Refusals = refusals ?? Refusals.Of(calls),
             Claim = _claim,
+            Batching = _hold is null ? Batching : null,
             IsRepeated = Number > 1 || EarlierLosses.Count > 0,
         };
+        var transaction = loads is null ? null : new Transaction(loads, draft) { KeepsMessageIds = Batching is not null };
+        Commits.Add(new() { Draft = draft, Transaction = transaction, HandlerSpace = handlerSpace });
+        return Commits[^1];
+    }
+
+    /// <summary>Waits for the call that sends a commit.</summary>
+    protected static async Task<DecisionAttempt> OutcomeOfAsync(Task sending, CommitDraft draft, ValueSerializer values)
+    {
+        try
+        {
+            await sending.ConfigureAwait(false);
+            return DecisionAttempt.Done;
+        }
+        catch (ActorClusterException failure)
+        {
+            var isUnnamed = failure is { Code: ErrorCodes.Conflict, Condition: null };
+            return DecisionAttempt.Of(failure) with { Condition = isUnnamed ? draft.AllConditions(values) : failure.Condition };
+        }
+    }
 
     protected sealed override async Task<DecisionAttempt> AttemptAsync()
     {
         var began = calls?.Clock.GetTimestamp();
-        Commits.Clear();
-        var attempt = await DecideAsync().ConfigureAwait(false);
-        if (Number == 1 && attempt.Code is null && calls is not null && DecisionFaults.Repeats(calls, Name))
+        try
         {
             Commits.Clear();
-            attempt = await DecideAsync().ConfigureAwait(false);
-        }
-
-        if (attempt.Code is null)
-        {
-            attempt = MustQueue()
-                ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
-                : await SendAsync().ConfigureAwait(false);
-            if (DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(commit => commit.Loads is { HasUnread: true }))
+            var attempt = await DecideAsync().ConfigureAwait(false);
+            if (Number == 1 && attempt.Code is null && calls is not null && DecisionFaults.Repeats(calls, Name))
             {
-                attempt = DecisionAttempt.Outdated(attempt.Cause!.Message);
+                ReleaseBatches();
+                Commits.Clear();
+                attempt = await DecideAsync().ConfigureAwait(false);
             }
-        }
 
-        _took = calls?.Clock.GetElapsedTime(began!.Value) ?? TimeSpan.Zero;
-        return attempt;
+            if (attempt.Code is null)
+            {
+                attempt = MustQueue()
+                    ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
+                    : await SendAsync().ConfigureAwait(false);
+                if (DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(each => each.Transaction?.Loads.HasUnread == true))
+                {
+                    attempt = DecisionAttempt.Outdated(attempt.Cause!.Message);
+                }
+            }
+
+            return attempt;
+        }
+        finally
+        {
+            ReleaseBatches();
+            _took = calls?.Clock.GetElapsedTime(began!.Value) ?? TimeSpan.Zero;
+        }
     }
 
     protected override async Task<bool> WaitAfterLossAsync(DecisionAttempt lost)
@@ -86,14 +128,18 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
     }
 
     /// <summary>A commit that does not hold its streams would overtake those that queue for them, or lose.</summary>
-    private bool MustQueue() => _hold is null && ContestedAfter(EarlierLosses.Condition) is { Count: > 0 } streams
+    private bool MustQueue() => _hold is null && Commits is not [{ Transaction.OnlyStream.IsFromBatch: true }]
+        && ContestedAfter(EarlierLosses.Condition) is { Count: > 0 } streams
         && (EarlierLosses.Count > 0 || StreamQueues.Of(calls!).IsBusy(streams));
+
+    private void ReleaseBatches() => Commits.ForEach(commit => commit.Transaction?.Loads.Release());
 
     /// <summary>A stream that was only loaded counts only if a conflict names it, because all commits may load it.</summary>
     private List<StreamName> ContestedAfter(FailedCondition? lost)
     {
         var namesStream = calls is not null && lost is { Kind: FailedCondition.OfStream };
         StreamName[] named = namesStream ? [new(calls!.Space, lost!.Topic, lost.Key)] : [];
-        return [.. Commits.SelectMany(commit => commit.DecidedStreams), .. named];
+        var changed = Commits.SelectMany(commit => commit.Transaction?.Loads.Streams ?? []).Where(stream => stream.IsChanged);
+        return [.. changed.Select(stream => new StreamName(calls!.Space, stream.Topic, stream.Key)), .. named];
     }
 }

@@ -1,36 +1,102 @@
+using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Commits.Batching;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Commits;
 
-/// <summary>One call of <c>CommitAsync</c> with a function.</summary>
-internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellation)
+/// <summary>
+/// One call of <c>CommitAsync</c> with a function, or of a store's <c>UpdateAsync</c>. A commit with decisions on one stream and nothing
+/// else shares the append of that stream's batch. It returns or throws only after the state that it saw is stored.
+/// </summary>
+/// <param name="calls">Pinned to the commit's space.</param>
+/// <param name="fill">The application's function, or the store's one update.</param>
+/// <param name="cancellation">Gives up.</param>
+internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicCommit, Task<TResult>> fill, CancellationToken cancellation)
     : CommitRunner(calls, calls.Clock, cancellation)
 {
     private readonly ClusterCalls _calls = calls;
+    private bool _wasOneUpdate;
+    private TimeSpan _hold;
+    private TimeSpan _claim;
+
+    /// <summary>The aggregate of the store that makes the call; null for the application's function.</summary>
+    public Type? OfStore { get; init; }
 
     public TResult Result { get; private set; } = default!;
 
-    protected override string Name => "the function of a commit";
+    /// <summary>Whether the stream had the application's message IDs already, so that nothing was appended.</summary>
+    public bool IsRepeat { get; private set; }
+
+    protected override string Name => OfStore is null ? "the function of a commit" : $"a decision on {OfStore.Name}";
+
+    protected override BatchTerms Batching => new(Number, _wasOneUpdate || OfStore is not null, _hold, _claim);
 
     protected override Task<DecisionAttempt> DecideAsync()
     {
-        var commit = new AtomicCommit { Loads = NewLoads(), HeadersOfParts = () => EventHeaders.Of(_calls).Collect() };
-        Commits.Add(commit);
-        return commit.OutcomeOfAsync(commit.FillInFunctionAsync(async filled => Result = await decide(filled).ConfigureAwait(false)));
+        var commit = NewCommit(() => EventHeaders.Of(_calls).Collect());
+        return commit.Transaction!.OutcomeOfAsync(OfStore is null ? commit.FillInFunctionAsync(FillAsync) : commit.FillAsync(FillAsync));
+
+        async Task FillAsync(AtomicCommit filled) => Result = await fill(filled).ConfigureAwait(false);
     }
 
-    protected override Task<DecisionAttempt> SendAsync()
+    protected override async Task<DecisionAttempt> SendAsync()
     {
-        var commit = Commits[0];
-        if (commit.UpdatedWithoutRequestId is { } aggregate)
+        var draft = Commits[0].Draft;
+        var transaction = Commits[0].Transaction!;
+        if (OfStore is null && transaction.UpdatedWithoutRequestId is { } aggregate)
         {
             AppendGuard.Of(_calls).RefuseRepeatableUpdate(aggregate, _calls.Space);
         }
 
-        return commit.Count == commit.LoadCount
-            ? commit.Loads!.ConfirmAsync(DecisionAttempt.Done)
-            : commit.OutcomeOfSendingAsync(new CommitSender(_calls).SendAsync(commit, Cancellation), _calls.Values);
+        draft.RequireChecked(_calls);
+        if (draft.Count == draft.StreamCount)
+        {
+            return await transaction.Loads.ConfirmAsync(DecisionAttempt.Done).ConfigureAwait(false);
+        }
+
+        if (transaction.OnlyStream is { } stream)
+        {
+            return await AppendAsync(stream, draft).ConfigureAwait(false);
+        }
+
+        return await transaction.Loads.LeaveBatchAsync().ConfigureAwait(false)
+            ?? await OutcomeOfAsync(CommitCall.SendAsync(_calls, draft, Cancellation), draft, _calls.Values).ConfigureAwait(false);
+    }
+
+    /// <summary>A commit of one stream joins the next batch, which has paused already. If it was late, that batch waits for it.</summary>
+    protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost)
+    {
+        var stream = Commits[0].Transaction!.OnlyStream;
+        _wasOneUpdate = stream is not null;
+        if (stream is null)
+        {
+            return base.WaitAfterLossAsync(lost);
+        }
+
+        AggregateMetrics.Overtaken(stream.Aggregate);
+        _hold = stream.Lateness is { } took ? DecisionRules.HoldFor(took) : _hold;
+        _claim = DecisionRules.ClaimAfter(Number, stream.Age);
+        return Task.FromResult(true);
+    }
+
+    private async Task<DecisionAttempt> AppendAsync(OpenStream stream, CommitDraft draft)
+    {
+        Cancellation.ThrowIfCancellationRequested();
+        HandlerLoads.In(_calls.Space)?.Forget(stream.Topic, stream.Key);
+        var result = await stream.AppendAsync(draft.HasOwnMessageIds, Cancellation).ConfigureAwait(false);
+        IsRepeat = result.Outcome == AppendOutcome.Repeated;
+        switch (result.Outcome)
+        {
+            case AppendOutcome.Overtaken:
+                return DecisionAttempt.Outdated(result.Cause?.Message ?? $"key '{stream.Key}' of topic '{stream.Topic}' has changed");
+            case AppendOutcome.Failed:
+                Cancellation.ThrowIfCancellationRequested();
+                return DecisionAttempt.Thrown(result.Cause!);
+            default:
+                return DecisionAttempt.Done;
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
 
 namespace ActorCluster.Client.Consumers;
@@ -35,7 +36,7 @@ internal sealed class DerivedIds
 
     /// <param name="request">Was made of <paramref name="commit"/>.</param>
     /// <param name="commit">Knows which IDs the application has left out.</param>
-    public void WriteInto(CommitRequest request, AtomicCommit commit)
+    public void WriteInto(CommitRequest request, CommitDraft commit)
     {
         foreach (var start in request.StartWorkflows.Where(start => commit.IsRandomId(start.Id)))
         {

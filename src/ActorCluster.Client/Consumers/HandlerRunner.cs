@@ -28,14 +28,20 @@ internal sealed class HandlerRunner(
     {
         var handling = received.RunHandlerAsync(RunOnceAsync, Cancellation);
         await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await Commits[0].OutcomeOfAsync(handling).ConfigureAwait(false);
+        if (Commits[0].Transaction is { } transaction)
+        {
+            return await transaction.OutcomeOfAsync(handling).ConfigureAwait(false);
+        }
+
+        await handling.ConfigureAwait(false);
+        return DecisionAttempt.Done;
     }
 
     protected override async Task<DecisionAttempt> SendAsync()
     {
         var commit = Commits[0];
         var sending = commit.Count > 0 ? ReceivedEventCommits.SendAsync(received, commit, next, Cancellation) : TryAcknowledgeAsync(commit);
-        var attempt = await commit.OutcomeOfSendingAsync(sending, received.Batch.Calls.Values).ConfigureAwait(false);
+        var attempt = await OutcomeOfAsync(sending, commit.Draft, received.Batch.Calls.Values).ConfigureAwait(false);
         if (attempt.Cause is null)
         {
             Report(null);
@@ -53,7 +59,7 @@ internal sealed class HandlerRunner(
     /// <summary>The event is not at fault. Counting an outage as attempts would turn the whole topic into dead letters.</summary>
     protected override async Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt)
     {
-        if (verdict == Verdict.LostRace && Commits[0].LoadCount == 0)
+        if (verdict == Verdict.LostRace && Commits[0].Draft.StreamCount == 0)
         {
             return await base.OutlastAsync(verdict, attempt).ConfigureAwait(false);
         }
@@ -66,15 +72,13 @@ internal sealed class HandlerRunner(
 
     private async Task RunOnceAsync()
     {
-        var space = received.Space ?? SpaceScope.Default;
-        var commit = new AtomicCommit { HandlerSpace = space, HeadersOfParts = received.Collector, Loads = NewLoads() };
         Commits.Clear();
-        Commits.Add(commit);
+        var commit = NewCommit(received.Collector, handlerSpace: received.Space ?? SpaceScope.Default);
         var loads = new HandlerLoads(received.Space, (received.Topic, received.Key));
         await loads.RecordAsync(() => commit.FillAsync(run)).ConfigureAwait(false);
-        foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
+        foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Draft.Batches]))
         {
-            commit.Expect(topic, key, version);
+            commit.Draft.Expect(topic, key, version);
         }
     }
 

@@ -50,10 +50,10 @@ public static class ReceivedEventCommits
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
-        commit.RequireChecked(calls);
-        var headers = commit.CollectHeaders(calls, received.Headers);
-        var request = commit.ToRequest(calls.Values, headers);
-        ids?.WriteInto(request, commit);
+        commit.Draft.RequireChecked(calls);
+        var headers = commit.Draft.CollectHeaders(calls, received.Headers);
+        var request = commit.Draft.ToRequest(calls.Values, headers);
+        ids?.WriteInto(request, commit.Draft);
         request.Acknowledge = new()
         {
             Topic = received.Topic,
@@ -64,7 +64,7 @@ public static class ReceivedEventCommits
             Delivery = received.Batch.WireOf(received.Offset).Delivery,
             NextTicket = next?.Ticket ?? 0,
         };
-        await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await commit.Draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {

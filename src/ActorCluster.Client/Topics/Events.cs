@@ -115,8 +115,13 @@ public class Event
 
     internal Event(P.Event wire)
     {
-        (Offset, At, Type, Key) = (wire.Offset, DateTimeOffset.FromUnixTimeMilliseconds(wire.AtUnixMs), wire.Type, wire.Key);
-        (RawData, _isBinary, MessageId) = (EventWire.DataOf(wire), wire.IsBinary, wire.MessageId.Length > 0 ? wire.MessageId : null);
+        _isBinary = wire.IsBinary;
+        Offset = wire.Offset;
+        At = DateTimeOffset.FromUnixTimeMilliseconds(wire.AtUnixMs);
+        Type = wire.Type;
+        Key = wire.Key;
+        RawData = EventWire.DataOf(wire);
+        MessageId = wire.MessageId.Length > 0 ? wire.MessageId : null;
         Headers = wire.Headers.Count > 0
             ? wire.Headers.ToDictionary(header => header.Name, header => header.Value)
             : ReadOnlyDictionary<string, string>.Empty;
@@ -147,10 +152,10 @@ public class Event
     }
 
     /// <summary>Its place in the topic: 1, 2, 3, …</summary>
-    public long Offset { get; }
+    public long Offset => Stored(field, "offset");
 
     /// <summary>When it was published, by the clock of the node that took it. For an imported event, when it was imported.</summary>
-    public DateTimeOffset At { get; }
+    public DateTimeOffset At => Stored(field, "time");
 
     /// <summary>When it first happened: the time that an import has brought along, or else <see cref="At"/>.</summary>
     [JsonIgnore]
@@ -173,7 +178,7 @@ public class Event
     public Bytes RawData { get; }
 
     /// <summary>The publisher's; null for none.</summary>
-    public string? MessageId { get; }
+    public string? MessageId => field ?? Stored(field, "message ID");
 
     /// <summary>The publisher's.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; }
@@ -183,13 +188,16 @@ public class Event
     /// A <c>traceparent</c> among the event's <see cref="Headers"/> takes precedence over the trace of the request.
     /// </summary>
     [JsonIgnore]
-    public ActivityContext TraceContext { get; }
+    public ActivityContext TraceContext => Stored(field, "trace");
 
     /// <summary>Whether it has a key, and its data is <c>null</c> or empty. In a compacted topic, such an event deletes its key.</summary>
     [JsonIgnore]
     public bool IsTombstone => Key.Length > 0 && (RawData.Span.IsEmpty || (!_isBinary && RawData.Span.SequenceEqual("null"u8)));
 
     internal ValueSerializer Values { get; set; } = ValueSerializer.Default;
+
+    /// <summary>Whether the event is not stored yet, so that reading what the cluster will add to it throws.</summary>
+    internal bool IsPending { get; init; }
 
     /// <summary>
     /// The data as an object, after the class's upcasts. If a <see cref="TopicAttribute"/> declares <typeparamref name="T"/>, the event's
@@ -218,4 +226,8 @@ public class Event
     internal T? UpcastOrRead<T>(Bytes data) => !IsTombstone && EventClass.Unchecked(typeof(T)) is var target && target.Upcasts(Type)
         ? (T)target.Checked().Read(this)
         : Values.Read<T>(data);
+
+    private T Stored<T>(T value, string name) => !IsPending ? value : throw new MistakeException(
+        $"an aggregate reads the {name} of a new {Type}, which is known only once the commit is stored, so no state can be returned. "
+        + "Put the value into the event, or use a call that returns no state: commit.DecideAsync, or context.UpdateAsync without select");
 }

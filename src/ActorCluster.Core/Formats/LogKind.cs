@@ -108,5 +108,7 @@ internal static class LogKind
 
     // Format 12
     public const int AgreeOnSafeRules = 2200;
+    public const int Commit = 2230; // the message of commits.proto, which stands for all its parts
+    public const int TurnWithCommit = 2231; // a worker's response with such a message
     public const int LogOut = 2260;
 }

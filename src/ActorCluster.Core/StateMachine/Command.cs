@@ -6,7 +6,14 @@ namespace ActorCluster.Core.Machine;
 /// <param name="Request">
 /// The request that waits for the result, so that its node can answer the client. It does not affect the state.
 /// </param>
-internal sealed record Command(long AtUnixMs, IReadOnlyList<Operation> Operations, RequestName Request = default);
+internal sealed record Command(long AtUnixMs, IReadOnlyList<Operation> Operations, RequestName Request = default)
+{
+    /// <summary>
+    /// Gives the operations of a commit's message, whose schema only the node knows. A turn has such messages, and any entry can apply one
+    /// that an earlier turn has stored.
+    /// </summary>
+    public Func<ReadOnlyMemory<byte>, IReadOnlyList<Operation>>? ReadCommit { get; init; }
+}
 
 /// <summary>Identifies a request across all nodes. The default value means no request.</summary>
 /// <param name="Origin">The node's number (<see cref="StableId"/> of its name).</param>

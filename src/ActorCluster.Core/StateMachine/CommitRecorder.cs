@@ -65,7 +65,8 @@ internal sealed class CommitRecorder(RuleContext context, string? workflowId = n
     {
         if (workflowId is not null)
         {
-            _parts.Insert(0, new InstancePart(_parts.Count > 0 ? InstanceRole.Published : InstanceRole.WroteKeys, workflowId));
+            var hasEvents = _parts.Exists(part => part is not InstancePart);
+            _parts.Insert(0, new InstancePart(hasEvents ? InstanceRole.Published : InstanceRole.WroteKeys, workflowId));
         }
 
         var keys = context.Get<KvStore>();

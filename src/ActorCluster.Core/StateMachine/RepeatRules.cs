@@ -1,12 +1,11 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
-using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.StateMachine;
 
@@ -22,17 +21,13 @@ namespace ActorCluster.Core.StateMachine;
 /// </summary>
 internal static class RepeatRules
 {
+    /// <summary>Each <see cref="ICommitWrite"/> has a further number.</summary>
     private enum Effect : byte
     {
         Put = 1,
         Delete = 2,
         Publish = 3,
         StartSaga = 4,
-        StartWorkflow = 5,
-        RaiseEvent = 6,
-        CancelDelayed = 7,
-        CancelWorkflow = 8,
-        Forget = 9,
     }
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
@@ -41,12 +36,12 @@ internal static class RepeatRules
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
-    /// <summary>Prepares without a check what a repeat skips: plain writes, a stream's condition or a workflow's start or event.</summary>
+    /// <summary>Prepares without a check what a repeat skips: plain writes, a stream's condition, or a commit's other writes.</summary>
     public static Operation? Unchecked(Operation operation) => operation switch
     {
         Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
-        RequireStreamVersion or RaiseWorkflowEvent or StartAnew or ForgetStream => operation,
-        _ => operation as StartWorkflow,
+        RequireStreamVersion or ICommitWrite { IsInCommit: true } => operation,
+        _ => null,
     };
 
     /// <summary>Checks a command, and replaces its prepared operations with those to apply.</summary>
@@ -68,9 +63,7 @@ internal static class RepeatRules
             {
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
-                StartWorkflow or StartAnew or RaiseWorkflowEvent when isRepeat => new SkippedWrite(PutResult.Plain),
-                CancelDelayed or ForgetStream when isRepeat => new SkippedWrite(PutResult.Plain),
-                CancelWorkflow { IsInCommit: true } when isRepeat => new SkippedWrite(PutResult.Plain),
+                ICommitWrite { IsInCommit: true } when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
         }
@@ -119,8 +112,7 @@ internal static class RepeatRules
     }
 
     private static bool Writes(Operation operation) =>
-        operation is Put or DeleteRange or StartSaga or StartWorkflow or StartAnew or RaiseWorkflowEvent or CancelDelayed or ForgetStream
-            or CancelWorkflow { IsInCommit: true }
+        operation is Put or DeleteRange or StartSaga or ICommitWrite { IsInCommit: true }
         || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
     private static KvOperation WithoutWrites(KvOperation operation) => operation switch
@@ -155,28 +147,8 @@ internal static class RepeatRules
                     effects.Octet((byte)Effect.StartSaga);
                     effects.Text(start.Id);
                     break;
-                case StartWorkflow start:
-                    effects.Octet((byte)Effect.StartWorkflow);
-                    effects.Number((long)StableId.Of([start.Id, start.Name, start.Version ?? "", start.Input ?? ""]));
-                    break;
-                case StartAnew anew:
-                    Describe(effects, [anew.Start]);
-                    break;
-                case RaiseWorkflowEvent raise:
-                    effects.Octet((byte)Effect.RaiseEvent);
-                    effects.Number((long)StableId.Of([raise.Id, raise.Name, raise.Input ?? ""]));
-                    break;
-                case CancelDelayed cancel:
-                    effects.Octet((byte)Effect.CancelDelayed);
-                    effects.Number((long)StableId.Of([cancel.Topic, cancel.Key, cancel.Type]));
-                    break;
-                case ForgetStream forget:
-                    effects.Octet((byte)Effect.Forget);
-                    effects.Number((long)StableId.Of([forget.Topic, forget.Key, .. forget.WorkflowIds]));
-                    break;
-                case CancelWorkflow { IsInCommit: true } cancel:
-                    effects.Octet((byte)Effect.CancelWorkflow);
-                    effects.Text(cancel.Id);
+                case ICommitWrite { IsInCommit: true } write:
+                    write.Describe(effects);
                     break;
                 case Publish { Events: [{ Type: "saga.started", MessageId: "" }] }:
                     break; // A node adds this event to the start of a new saga, and leaves it out of a repeat.

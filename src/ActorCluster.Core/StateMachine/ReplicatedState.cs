@@ -41,6 +41,9 @@ internal sealed partial class ReplicatedState
     /// <summary>The topics that the entry being applied has changed.</summary>
     private List<TopicInfo>? _topics;
 
+    /// <summary>That of the command being applied.</summary>
+    private Func<ReadOnlyMemory<byte>, IReadOnlyList<Operation>>? _readCommit;
+
     /// <summary>Creates the empty state, with no entry applied.</summary>
     public ReplicatedState()
         : this(new MemoryStore())
@@ -213,6 +216,7 @@ internal sealed partial class ReplicatedState
     {
         ApplyNothing(id);
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
+        _readCommit = command.ReadCommit;
         if (IsReplayingOverLoss)
         {
             ReplayedDeliveries.Restore(_events, command.Operations, NowUnixMs);
@@ -353,6 +357,9 @@ internal sealed partial class ReplicatedState
             var recorder = workflowId is null ? null : new CommitRecorder(state.Context, workflowId);
             return rejection is null ? (state.ApplyPrepared(prepared, recorder), null) : ([], rejection);
         }
+
+        public IReadOnlyList<Operation> ReadCommit(ReadOnlyMemory<byte> message) =>
+            state._readCommit?.Invoke(message) ?? throw new InvalidOperationException("the command has no reader for a workflow's commit");
     }
 
     /// <summary>A start in a command that was applied before. Its saga must not run again, even if it was deleted meanwhile.</summary>

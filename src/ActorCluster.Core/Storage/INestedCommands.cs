@@ -7,4 +7,7 @@ internal interface INestedCommands
     /// <param name="operations">The operations.</param>
     /// <param name="workflowId">If they are a workflow's commit, the instance with which they are linked.</param>
     (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations, string? workflowId = null);
+
+    /// <summary>The operations of a commit's message. See <c>Command.ReadCommit</c>.</summary>
+    IReadOnlyList<Operation> ReadCommit(ReadOnlyMemory<byte> message);
 }

@@ -55,7 +55,7 @@ internal static class OutboxMessages
     public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch)
     {
         // Each row got its headers in the flow of the call that added it.
-        var commit = new AtomicCommit { HeadersOfParts = () => null };
+        var commit = new AtomicCommit { Draft = new() { HeadersOfParts = () => null } };
         var rows = batch.Where(row => row.State != MessageState.Discarded).ToList();
         var events = rows.Where(row => row.Kind is MessageKind.JsonEvent or MessageKind.BinaryEvent);
         foreach (var group in events.GroupBy(row => (Topic: row.Target, row.DeliverAtUnixMs)))

@@ -25,7 +25,7 @@ internal static class TypedValues
     /// <summary>The check follows when the commit is sent, because only its client knows the application's options.</summary>
     public static T In<T>(AtomicCommit commit, T value)
     {
-        commit.Declare(DeclaredValue.Of(value));
+        commit.Draft.Declare(DeclaredValue.Of(value));
         return value;
     }
 }

@@ -23,7 +23,7 @@ public static class WorkflowExtensions
     private const string CleanupScope = "actorcluster.cleanup";
 
     /// <summary>
-    /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
+    /// Applies a commit in the log entry that records the workflow's progress. It can also start, signal and cancel workflows. It happens
     /// exactly once, and needs no message IDs. To change an aggregate, use <see cref="DecisionExtensions.UpdateAsync{T}"/>.
     /// </summary>
     /// <remarks>
@@ -32,7 +32,7 @@ public static class WorkflowExtensions
     /// throw.
     /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
-    /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
+    /// <param name="commit">The changes, which need the permissions of the worker's user. They may neither start sagas nor forget.</param>
     /// <exception cref="ActorClusterException">
     /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, and <see cref="ErrorCodes.Invalid"/> if it
     /// publishes to an aggregate's topic.

@@ -1,45 +1,29 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
 using ActorCluster.Client.Commits;
-using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Workflows.Values;
-using Google.Protobuf;
 
 namespace ActorCluster.Workflows.Commits;
 
 /// <summary>
-/// The input of the reserved activity that commits. <see cref="ClusterDataConverter"/> writes it with the application's options; the SDK's
-/// own converter finds the attribute, and writes it with the defaults.
+/// The input of the reserved activity that commits. The converter that gets it makes its message, so a value that cannot be written throws
+/// in the orchestrator. <see cref="ClusterDataConverter"/> uses the application's options, and leaves the sending to the worker. The SDK's
+/// own converter finds the attribute, and writes JSON with the default options.
 /// </summary>
 [JsonConverter(typeof(Converter))]
 internal sealed class CommitInput(AtomicCommit commit)
 {
-    public AtomicCommit Commit => commit;
+    private CommitRequest? _message;
 
-    /// <summary>The message of commits.proto, in base64.</summary>
-    public static string MessageOf(AtomicCommit commit, ValueSerializer values)
-    {
-        var request = commit.ToRequest(values);
-        if (!commit.HasOwnMessageIds)
-        {
-            // A cluster that takes this form derives the IDs that appends would otherwise pick at random.
-            foreach (var each in request.Publish.SelectMany(batch => batch.Events))
-            {
-                each.MessageId = "";
-            }
-        }
+    public CommitDraft Draft => commit.Draft;
 
-        return request.ToByteString().ToBase64();
-    }
-
-    /// <summary>The protobuf message in a base64 string, or else the body of <c>POST /v1/commit</c>.</summary>
-    public string ToJson(ValueSerializer values, bool isTyped)
+    public CommitRequest MessageWith(ValueSerializer values)
     {
         commit.RequireOwnedByCaller();
-        return isTyped ? $"\"{MessageOf(commit, values)}\"" : Encoding.UTF8.GetString(CommitBodies.Of(commit.ToRequest(values)).Span);
+        return _message ??= CommitSteps.MessageOf(commit.Draft, values);
     }
 
     private sealed class Converter : JsonConverter<CommitInput>
@@ -48,6 +32,6 @@ internal sealed class CommitInput(AtomicCommit commit)
             throw new NotSupportedException("only the cluster reads a workflow's commit");
 
         public override void Write(Utf8JsonWriter writer, CommitInput value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(value.ToJson(ValueSerializer.Default, isTyped: false), skipInputValidation: true);
+            writer.WriteRawValue(CommitJson.Of(value.MessageWith(ValueSerializer.Default)).Span, skipInputValidation: true);
     }
 }

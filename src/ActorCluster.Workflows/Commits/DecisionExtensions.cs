@@ -30,7 +30,15 @@ public static class DecisionExtensions
     /// </exception>
     /// <exception cref="ActorClusterException">The cluster has refused the commit, and nothing was changed.</exception>
     public static Task UpdateAsync<T>(this TaskOrchestrationContext context, object id, Func<T?, IEnumerable<object>> decide)
-        where T : class => context.UpdateAsync<T, object?>(id, decide, static _ => null);
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return RunUpdateAsync<T, object?>(context, id, async commit =>
+        {
+            await commit.DecideAsync(id, decide).ConfigureAwait(false);
+            return null;
+        });
+    }
 
     /// <summary>As <see cref="UpdateAsync{T}"/>, and returns a part of the new state.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
@@ -46,19 +54,13 @@ public static class DecisionExtensions
     {
         ArgumentNullException.ThrowIfNull(decide);
         ArgumentNullException.ThrowIfNull(select);
-        var key = id as string ?? StreamKey.Of(id);
-        ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
-
-        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
-        var name = NameOfUpdate(topic, key);
-        return StreamSteps.Of(context).RunInOrderAsync(topic, key, () =>
-            context.CommitAsync(name, async commit => select(await commit.UpdateAsync(id, decide).ConfigureAwait(false))));
+        return RunUpdateAsync<T, TResult>(context, id, async commit => select(await commit.UpdateAsync(id, decide).ConfigureAwait(false)));
     }
 
     /// <summary>Runs a function that decides on several aggregates with <c>commit.UpdateAsync</c>, and applies its commit once.</summary>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="name">Tells the workflow's commits apart, such as "reserve". Changing it needs a new version.</param>
-    /// <param name="decide">Fills the commit, which may not start, signal or cancel workflows and sagas.</param>
+    /// <param name="decide">Fills the commit, which may neither start sagas nor forget streams.</param>
     /// <inheritdoc cref="UpdateAsync{T}" path="/exception"/>
     public static Task CommitAsync(this TaskOrchestrationContext context, string name, Func<AtomicCommit, Task> decide)
     {
@@ -83,6 +85,17 @@ public static class DecisionExtensions
         var step = new DecisionStep<TResult>(context, $"{WorkflowExtensions.CommitActivity}:{name}", decide);
         await step.RunAsync();
         return step.Result;
+    }
+
+    private static Task<TResult> RunUpdateAsync<T, TResult>(
+        TaskOrchestrationContext context, object id, Func<AtomicCommit, Task<TResult>> update)
+        where T : class
+    {
+        var key = id as string ?? StreamKey.Of(id);
+        ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
+        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        var name = NameOfUpdate(topic, key);
+        return StreamSteps.Of(context).RunInOrderAsync(topic, key, () => context.CommitAsync(name, update));
     }
 
     /// <summary>

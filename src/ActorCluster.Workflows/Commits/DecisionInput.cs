@@ -12,7 +12,7 @@ namespace ActorCluster.Workflows.Commits;
 internal sealed record DecisionInput(Func<AtomicCommit, Task<object?>> Decide, (int Count, FailedCondition? Condition) Losses)
 {
     /// <summary>If it reaches the cluster, the step fails with this message.</summary>
-    public const string Placeholder = """{"refusal":"a decision in a workflow needs a worker of AddWorkflows"}""";
+    public const string Placeholder = """{"refusal":"this step needs a worker of AddWorkflows"}""";
 
     private sealed class Converter : JsonConverter<DecisionInput>
     {

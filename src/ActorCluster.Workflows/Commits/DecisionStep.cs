@@ -40,6 +40,7 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
         try
         {
             Result = await context.CallActivityAsync<TResult>(activity, new DecisionInput(DecideAsync, _losses));
+            Result = typeof(TResult) == typeof(AtomicCommit) ? (TResult)(object)AtomicCommit.None : Result;
             return DecisionAttempt.Done;
         }
         catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)
@@ -58,6 +59,13 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
     private async Task<object?> DecideAsync(AtomicCommit commit)
     {
         var result = await decide(commit).ConfigureAwait(false);
+
+        // Each method of a commit returns the commit, so a function of one expression does too. That is no result to record.
+        if (result is AtomicCommit)
+        {
+            return null;
+        }
+
         _turn?.Values?.Check(_turn, DeclaredValue.Of(result));
         return result;
     }

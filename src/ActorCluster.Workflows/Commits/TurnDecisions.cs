@@ -1,12 +1,10 @@
-using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Legacy.Values;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
-using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Waits;
@@ -97,8 +95,6 @@ internal sealed class TurnDecisions(
 
     protected override Task<bool> OutlastAsync(Verdict verdict, DecisionAttempt attempt) => throw Outage(attempt.Cause!);
 
-    private static string InputOf(DecidedCommitBody decided) => Encoding.UTF8.GetString(Json.Of(new { decided }).Span);
-
     private static bool IsOutage(Exception? failure) =>
         failure is ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.TooManyRequests };
 
@@ -107,28 +103,27 @@ internal sealed class TurnDecisions(
 
     private async Task<Outcome> DecideAsync(P.ScheduleTaskAction step, DecisionInput decision)
     {
-        var headers = CommitChecks.HeadersOf(step);
+        var headers = CommitSteps.HeadersOf(step, _calls);
         var (commit, result, attempt) = await FillAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
         if (attempt.Cause is not null)
         {
-            return OutcomeOfThrown(step.Name, attempt, refusal => step.Input = InputOf(new(Refusal: refusal)));
+            return OutcomeOfThrown(step.Name, attempt, refusal => CommitSteps.Write(step, new() { Refusal = refusal }, _calls));
         }
 
-        var problem = await CommitChecks.ProblemOfAsync(commit, _calls, Cancellation).ConfigureAwait(false);
-        var input = "";
-        string? recorded = null;
+        var problem = await CommitSteps.ProblemOfAsync(commit.Draft, _calls, Cancellation).ConfigureAwait(false);
+        var decided = new StepCommit();
         problem ??= TryWrite(result, written =>
         {
-            recorded = written;
-            input = InputOf(new(CommitInput.MessageOf(commit, _calls.Values), written));
+            decided.Result = written ?? "";
+            decided.Commit = CommitSteps.MessageOf(commit.Draft, _calls.Values);
         });
         if (problem is null)
         {
-            return new(step.Name, () => step.Input = input) { IsCommit = true, Result = recorded };
+            return new(step.Name, () => CommitSteps.Write(step, decided, _calls)) { IsCommit = true, Result = decided.Result };
         }
 
-        var outdated = commit.Loads!.HasUnread ? DecisionAttempt.Outdated(problem) : null;
-        return new(step.Name, () => step.Input = CommitChecks.InputThatFails(problem), outdated);
+        var outdated = commit.Transaction!.Loads.HasUnread ? DecisionAttempt.Outdated(problem) : null;
+        return new(step.Name, () => CommitSteps.Write(step, CommitSteps.Failing(problem), _calls), outdated);
     }
 
     private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
@@ -149,14 +144,13 @@ internal sealed class TurnDecisions(
     private async Task<(AtomicCommit Commit, T? Result, DecisionAttempt Attempt)> FillAsync<T>(
         string step, AddedHeaders? headers, Func<AtomicCommit, Task<T>> function)
     {
-        var loads = NewLoads(_refusals)!;
-        var commit = new AtomicCommit { Loads = loads, HeadersOfParts = () => headers };
-        Commits.Add(commit);
+        var commit = NewCommit(() => headers, _refusals);
+        var transaction = commit.Transaction!;
         T? result = default;
         var filling = commit.FillInFunctionAsync(async filled => result = await function(filled).ConfigureAwait(false));
-        await RequireEndAsync(filling, loads, step).ConfigureAwait(false);
-        var attempt = await commit.OutcomeOfAsync(filling).ConfigureAwait(false);
-        RequireLoads(loads.Failure, attempt.Cause);
+        await RequireEndAsync(filling, transaction, step).ConfigureAwait(false);
+        var attempt = await transaction.OutcomeOfAsync(filling).ConfigureAwait(false);
+        RequireLoads(transaction.Loads.Failure, attempt.Cause);
         return (commit, result, attempt);
     }
 
@@ -189,13 +183,13 @@ internal sealed class TurnDecisions(
     }
 
     /// <summary>A function that awaits its workflow's context never ends, because the turn waits for the function.</summary>
-    private async Task RequireEndAsync(Task filling, CommitLoads loads, string step)
+    private async Task RequireEndAsync(Task filling, Transaction transaction, string step)
     {
         do
         {
             await filling.WaitAsync(MaxDecisionTime, _calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while (!filling.IsCompleted && loads.IsRunning);
+        while (!filling.IsCompleted && transaction.IsRunning);
 
         if (!filling.IsCompleted)
         {

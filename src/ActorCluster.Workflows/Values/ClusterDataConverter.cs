@@ -15,7 +15,7 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
     public override string? Serialize(object? value) => value switch
     {
         null => null,
-        CommitInput input => input.ToJson(values, isTyped: true),
+        CommitInput input => PlaceholderFor(input),
         DecisionInput => DecisionInput.Placeholder,
 
         // The SDK wraps an activity's input in such an array.
@@ -36,4 +36,11 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
         && RenamedMembers.Find(JsonElement.Parse(data, NodeCalls.AnyDepth), values.ContractOf(targetType)) is { } loss
             ? $"a stored value does not fit its class: {targetType.Name}{loss.Path} {loss.Reason}"
             : null;
+
+    /// <summary>The worker sends the message in place of the input.</summary>
+    private string PlaceholderFor(CommitInput input)
+    {
+        input.MessageWith(values);
+        return DecisionInput.Placeholder;
+    }
 }

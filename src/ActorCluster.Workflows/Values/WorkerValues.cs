@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
@@ -17,7 +18,14 @@ internal sealed class WorkerValues(IOptionsMonitor<DurableTaskWorkerOptions> opt
     {
         if (!item.Earlier.PassesLossyValues && Converter is IOwnConverter { Serializer: { } serializer })
         {
-            DeclaredTypes.Check(value, serializer);
+            try
+            {
+                DeclaredTypes.Check(value, serializer);
+            }
+            catch (Exception thrown) when (ExceptionOrigins.Note(thrown, ExceptionOrigin.Client))
+            {
+                throw;
+            }
         }
     }
 }

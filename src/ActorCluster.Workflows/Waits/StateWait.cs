@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Aggregates;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;
@@ -49,7 +50,7 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         async Task<Look> LookAsync(AtomicCommit commit)
         {
             var state = await commit.LoadAsync<T>(id).ConfigureAwait(false);
-            var version = commit.Loads!.Find<T>(topic, key)!.Version;
+            var version = commit.Transaction!.Loads.Find<T>(topic, key)!.Loaded.Version;
             if (!condition(state))
             {
                 return new(version, IsMet: false, Value: null);

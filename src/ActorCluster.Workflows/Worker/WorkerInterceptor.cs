@@ -162,7 +162,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         var isDecided = true;
         if (decisions is not null)
         {
-            await CommitChecks.RunAsync(turn, response, channel.Calls!, cancellation).ConfigureAwait(false);
+            await CommitSteps.RunAsync(turn, response, channel.Calls!, cancellation).ConfigureAwait(false);
             isDecided = await decisions.TryRunAsync(mayWait: !isEarly).ConfigureAwait(false);
         }
 

@@ -114,9 +114,9 @@ public sealed class ValueSerializerTests
         var order = new Twin { Id = 1 };
         var made = NewEvent.Of("t", "k", order);
         var commit = new AtomicCommit().PutValue("k", order).StartSaga("d", order, "s");
-        var body = CommitBodies.Of(commit.ToRequest(s_values)).ToArray();
+        var body = CommitJson.Of(commit.Draft.ToRequest(s_values)).ToArray();
         order.Id = 2;
-        Assert.Equal(body, CommitBodies.Of(commit.ToRequest(s_values)).ToArray());
+        Assert.Equal(body, CommitJson.Of(commit.Draft.ToRequest(s_values)).ToArray());
         Assert.Equal(new NewEvent("t", "k", """{"id":1}"""), made);
         Assert.Equal("""{"Id":1}""", $"{made.With(ValueSerializer.For(new())).Data}");
         Assert.Equal("3", $"{(made with { Data = "3" }).With(ValueSerializer.For(new())).Data}");

@@ -28,6 +28,27 @@ public sealed partial class WalkThroughTests
         Assert.All(Excerpt().Matches(WalkThrough), excerpt => Assert.Contains(excerpt.Groups[1].Value.Trim(), source));
     }
 
+    /// <summary>Up to format 11 the write was a kind of its own, which <c>LogKind</c> and Legacy keep.</summary>
+    [Fact]
+    public void A_write_in_a_commit_touches_four_files_and_the_manual_lists_them_all()
+    {
+        var section = File.ReadAllText(Path.Combine(Folder, "adding-an-operation.md")).Split("## A write in a commit")[1].Split("\n## ")[0];
+        var listed = CommitLink().Matches(section).Select(link => Path.GetFullPath(link.Groups[1].Value, Folder));
+        var contract = Path.Combine(Repository.Root, "src", "ActorCluster.Client", "Wire", "commits.proto");
+        var naming = Repository.SourcesOf("src").Append(contract)
+            .Where(file => !file.Split(Path.DirectorySeparatorChar).Intersect(["Legacy", "LogKind.cs", "examples"]).Any())
+            .Where(file => Write().IsMatch(File.ReadAllText(file))).ToList();
+
+        Assert.Equal(listed.Order(StringComparer.Ordinal), naming.Order(StringComparer.Ordinal));
+        Assert.Equal(4, naming.Count);
+    }
+
+    [GeneratedRegex("cancel_?delayed", RegexOptions.IgnoreCase)]
+    private static partial Regex Write();
+
+    [GeneratedRegex(@"\]\((\S+\.(cs|proto))\)")]
+    private static partial Regex CommitLink();
+
     /// <summary>The record, the C# methods, the route's ID, and the kind's number.</summary>
     [GeneratedRegex(@"(pause|resume)_?group|\b1515\b", RegexOptions.IgnoreCase)]
     private static partial Regex Operation();

@@ -17,7 +17,7 @@ public sealed partial class EveryDutyTests(DutyNode node) : IClassFixture<DutyNo
     {
         var sampled = OperationCase.All.Select(Parsed).ToList();
         var kinds = Admitted.Operations.Kinds.ToList();
-        var bases = kinds.Select(kind => kind.GetType().GenericTypeArguments[^1]).ToList();
+        var bases = kinds.SelectMany(kind => kind.GetType().GenericTypeArguments.TakeLast(1)).ToList();
         var types = bases.Select(type => type.Assembly).Distinct().SelectMany(assembly => assembly.GetTypes())
             .Where(type => !type.IsAbstract && bases.Any(type.IsAssignableTo));
 

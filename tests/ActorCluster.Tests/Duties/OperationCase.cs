@@ -29,6 +29,7 @@ using ActorCluster.Subscriptions;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 using static ActorCluster.Tests.Duties.Adds;
+using CommitRequest = ActorCluster.Client.Wire.Commits.CommitRequest;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Tests.Duties;
@@ -50,12 +51,16 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
 
     private static readonly string Large = new('x', 5000);
     private static readonly WorkToken Token = new(1, 1);
+    private static readonly CommitMessage EmptyCommit = new(ReadOnlyMemory<byte>.Empty);
     private static readonly MemberName Sender = new("m", null, 1);
     private static readonly TransactionSender Producer = new("none", new(1, 0), 0);
     private static readonly ForwardRule Rule = new("copy", "default", "source", SourceId: 0);
 
     public static IReadOnlyList<OperationCase> All { get; } =
-        [.. OfKeys(), .. OfTopics(), .. OfKafka(), .. OfSagas(), .. OfWorkflows(), .. OfTriggers(), .. OfUsers(), .. OfCluster()];
+    [
+        .. OfKeys(), .. OfTopics(), .. OfKafka(), .. OfSagas(), .. OfWorkflows(), .. OfCommits(), .. OfTriggers(), .. OfUsers(),
+        .. OfCluster(),
+    ];
 
     public ReadOnlyMemory<byte> Command => CommandBytes.Of(Wire);
 
@@ -98,7 +103,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, As(LogKind.Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, As(LogKind.FrugalReceive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, Of(new SettleEvents("t", "g", "m", 1, Settlement.Acknowledge, [1]))),
-        new(Nothing, TopicKinds.Acknowledging(new RequireDelivery("t", "g", "m", 1, 1, 1))[0]),
+        new(Nothing, WireOperations.Of(LogKind.RequireDelivery, ChangeCoding.Encode(new RequireDelivery("t", "g", "m", 1, 1, 1)).Span)),
         new(Data, Of(new RedriveGroup("t", "g", []))),
         new(Nothing, Of(new RedriveGroup("t", "g", [], Discard: true))),
         new(Nothing, Of(new PauseGroup("t", "g", IsPaused: false))),
@@ -203,6 +208,19 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(LargeResult, Of(new StageWork(Token, WorkKind.Turn, 0, [Result(Large)]))),
     ];
 
+    private static OperationCase[] OfCommits() =>
+    [
+        new(Nothing, Commit("conditions: [{key: 'eA==', exists: false}], streamConditions: [{topic: 't', key: 'none'}]")),
+        new(Nothing, Commit("acknowledge: {topic: 't', group: 'g', member: 'm', offset: 1, delivery: 1}")),
+        new(Nothing, Commit("delete: ['eA=='], cancelDelayed: [{topic: 't', key: 'k'}], cancelWorkflows: [{id: 'none'}]")),
+        new(Nothing, Commit("forget: [{topic: 'none', key: 'k'}]")),
+        new(Data, Commit("delete: ['eA=='], put: [{key: 'aw=='}]")),
+        new(Data, Commit("startWorkflows: [{id: 'committed', name: 'name'}]")),
+        new(Data, Commit("raiseEvents: [{id: 'none', name: 'e'}]")),
+        new(BulkData, Commit("publish: [{topic: 't', events: [{type: 'e', data: 'MQ=='}]}]")),
+        new(Nothing, Of(new CompleteWork(Token, WorkKind.Turn, [new(WorkflowEventKind.ActivityScheduled) { Commit = EmptyCommit }]))),
+    ];
+
     private static OperationCase[] OfTriggers() =>
     [
         new(Data, ScheduleKinds.ToWire(new PutSchedule("s", new(new("", EveryMs: 3_600_000), new(ActionKind.Saga, "d", "{}")), ""))),
@@ -262,8 +280,13 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     ];
 
     /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>
-    private static WireOperation Json(string fields) => WireOperation.Parser.ParseJson(
+    private static T Parse<T>(string fields)
+        where T : IMessage, new() => JsonParser.Default.Parse<T>(
         System.Text.RegularExpressions.Regex.Replace($"{{{fields}}}", @"(\w+):", "'$1':").Replace('\'', '"'));
+
+    private static WireOperation Json(string fields) => Parse<WireOperation>(fields);
+
+    private static WireOperation Commit(string fields) => As(LogKind.Commit, Parse<CommitRequest>(fields));
 
     private static WireOperation Auth(string kind) => Json($"auth: {{kind: '{kind}', user: 'u', role: 'r', permission: {{key: 'aw=='}}}}");
 

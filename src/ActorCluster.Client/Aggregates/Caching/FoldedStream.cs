@@ -31,7 +31,10 @@ internal abstract record FoldedStream
     /// <summary>An estimate of the memory that it holds.</summary>
     public abstract long Bytes { get; }
 
-    public abstract bool MayBeContinued { get; }
+    /// <summary>Whether it has the state, so that a fold can go on without a read.</summary>
+    public abstract bool IsKept { get; }
+
+    public bool MayBeContinued => IsKept && Offset > 0 && LogId != 0;
 }
 
 /// <inheritdoc cref="FoldedStream"/>
@@ -43,5 +46,5 @@ internal sealed record FoldedStream<T>(KeptState<T>? Kept) : FoldedStream
 
     public override long Bytes => Requests.Bytes + (Kept?.Bytes ?? 0);
 
-    public override bool MayBeContinued => Kept is not null && Offset > 0 && LogId != 0;
+    public override bool IsKept => Kept is not null;
 }

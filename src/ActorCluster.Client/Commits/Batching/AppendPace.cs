@@ -10,7 +10,7 @@ internal sealed class AppendPace
     private int _wins;
 
     /// <param name="round">How long the load, the decisions and the append took.</param>
-    /// <param name="isBusy">Whether it has won, and further commands were waiting.</param>
+    /// <param name="isBusy">Whether it has won, and further commits were waiting.</param>
     public TimeSpan AfterAppend(TimeSpan round, bool isBusy)
     {
         _wins = isBusy ? _wins + 1 : 0;

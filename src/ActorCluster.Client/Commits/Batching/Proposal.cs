@@ -5,15 +5,16 @@ using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Commits.Batching;
 
-/// <summary>The state that one command decides on.</summary>
+/// <summary>The state that one commit decides on.</summary>
 /// <param name="Calls">Reach only the incarnation from which the stream was loaded.</param>
-/// <param name="Stream">The loaded state, with the events of the earlier commands of this round.</param>
-/// <param name="Predecessor">The append of the last of those events; null if there are none.</param>
-internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task<AppendResult>? Predecessor)
-    where T : class
+/// <param name="Stream">The loaded state. In a batch, it also has the events of the earlier commits of this round.</param>
+internal sealed record Basis(ClusterCalls Calls, FoldedStream Stream)
 {
-    /// <summary>An object with that state for this command alone, if the load has left one.</summary>
-    public T? State { get; init; }
+    /// <summary>The append of the last of those events; null if there are none.</summary>
+    public Task<AppendResult>? Predecessor { get; init; }
+
+    /// <summary>An object with that state for this commit alone, if the load has left one.</summary>
+    public object? State { get; init; }
 
     /// <summary>Whether the state is from <see cref="UnreadStates"/>, so that only an append can confirm it.</summary>
     public bool IsUnread { get; init; }
@@ -22,7 +23,7 @@ internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task
     public bool AwaitsDecision { get; init; }
 }
 
-/// <summary>The events that one command has decided on, at the version that it saw. The task tells what became of them.</summary>
+/// <summary>The events that one commit has decided on, at the version that it saw. The task tells what became of them.</summary>
 internal sealed class Proposal(P.PublishRequest request, CancellationToken cancellation)
     : TaskCompletionSource<AppendResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
@@ -36,10 +37,10 @@ internal sealed class Proposal(P.PublishRequest request, CancellationToken cance
     /// <summary>Whether the application has given message IDs. The topic may then drop the events as duplicates.</summary>
     public required bool HasOwnIds { get; init; }
 
-    /// <summary>Whether the events need a request of their own. No command can build on them before they are stored.</summary>
+    /// <summary>Whether the events need a request of their own. No commit can build on them before they are stored.</summary>
     public required bool IsAlone { get; init; }
 
-    /// <summary>The state for the next command and for the cache; null if the round ends here.</summary>
+    /// <summary>The state for the next commit and for the cache; null if the round ends here.</summary>
     public FoldedStream? After { get; init; }
 }
 
@@ -50,7 +51,7 @@ internal enum AppendOutcome
     /// <summary>The stream has an event with one of the application's message IDs, from this call or from another.</summary>
     Repeated,
 
-    /// <summary>Nothing was appended, because the stream is not as the command saw it.</summary>
+    /// <summary>Nothing was appended, because the stream is not as the commit saw it.</summary>
     Overtaken,
 
     Failed,

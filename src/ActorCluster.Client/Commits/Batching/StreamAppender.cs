@@ -17,8 +17,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId, StreamCond
 {
     private readonly ClusterCalls _calls = calls with { RequiredLogId = logId };
 
-    public static StreamAppender After<T>(Basis<T> basis, string topic, string key)
-        where T : class => basis.IsUnread
+    public static StreamAppender After(Basis basis, string topic, string key) => basis.IsUnread
         ? new(basis.Calls, logId: 0, UnreadStates.ConditionOf(topic, key, basis.Stream))
         : new(basis.Calls, basis.Stream.LogId, unread: null);
 
@@ -38,7 +37,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId, StreamCond
 
         var result = await TryAppendAsync(proposals).ConfigureAwait(false);
 
-        // Nothing was appended, and one command may be the cause.
+        // Nothing was appended, and one commit may be the cause.
         var isRefused = result.Cause is ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge };
         return isRefused && proposals.Count > 1
             ? await AppendInTwoAsync(proposals, proposals.Count / 2).ConfigureAwait(false)
@@ -93,7 +92,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId, StreamCond
         {
             abandoned.Token.ThrowIfCancellationRequested();
 
-            // This flow may be another command's. The setter ignores an activity that has ended, so it is cleared first.
+            // This flow may be another commit's. The setter ignores an activity that has ended, so it is cleared first.
             Activity.Current = null;
             Activity.Current = proposals is [var only] ? only.Activity : null;
             return await AppendTogetherAsync(proposals, abandoned.Token).ConfigureAwait(false);

@@ -8,9 +8,9 @@ namespace ActorCluster.Client.Commits.Batching;
 internal readonly record struct StreamName(string? Space, string Topic, string Key);
 
 /// <summary>
-/// Lines up a client's decisions, stream by stream. The commands that arrive during a batch share a later one, so each command's load
-/// begins after its arrival. A commit holds the stream alone from its first conflict on: otherwise 100 commits that load one product would
-/// each lose 50 times on average. The expected version keeps them correct in any case, so a hold may end early. Thread-safe.
+/// Lines up a client's commits, stream by stream. Those that arrive during a batch share a later one, so each one's load begins after its
+/// arrival. A commit with several parts holds its streams alone from its first conflict on: otherwise 100 commits that load one product
+/// would each lose 50 times on average. The expected version keeps them correct in any case, so a hold may end early. Thread-safe.
 /// </summary>
 internal sealed class StreamQueues
 {
@@ -25,15 +25,15 @@ internal sealed class StreamQueues
 
     public static StreamQueues Of(ClusterCalls calls) => calls.State.Get<StreamQueues>();
 
-    /// <summary>Adds a command to its stream's next batch, which begins at once if the stream is idle. The calls must be pinned.</summary>
-    public void Join<T>(ClusterCalls calls, string topic, string key, Ticket<T> ticket)
+    /// <summary>Adds a commit to its stream's next batch, which begins at once if the stream is idle. The calls must be pinned.</summary>
+    public void Join<T>(ClusterCalls calls, string topic, string key, Ticket ticket)
         where T : class
     {
         var lane = (AggregateKey.Of<T>(calls, topic, key), calls.Required);
-        CommandBatch<T> batch;
+        CommitBatch<T> batch;
         lock (_gate)
         {
-            if (_open.GetValueOrDefault(lane) is CommandBatch<T> open)
+            if (_open.GetValueOrDefault(lane) is CommitBatch<T> open)
             {
                 open.Add(ticket);
                 return;
@@ -43,7 +43,7 @@ internal sealed class StreamQueues
             batch.Add(ticket);
         }
 
-        // A batch's requests belong to the flow of its first command.
+        // A batch's requests belong to the flow of its first commit.
         _ = RunAsync(Join(new(calls.Space, topic, key), commits: 0));
 
         async Task RunAsync(Line line)
@@ -59,7 +59,7 @@ internal sealed class StreamQueues
         }
     }
 
-    /// <summary>Whether commits queue at one of these streams now.</summary>
+    /// <summary>Whether commits hold one of these streams now, or wait to.</summary>
     public bool IsBusy(List<StreamName> streams)
     {
         lock (_gate)
@@ -132,7 +132,7 @@ internal sealed class StreamQueues
         /// <summary>The running batch or commit, and those that wait.</summary>
         public int Members { get; set; }
 
-        /// <summary>How many of them belong to commits.</summary>
+        /// <summary>How many of them hold the stream alone.</summary>
         public int Commits { get; set; }
     }
 }

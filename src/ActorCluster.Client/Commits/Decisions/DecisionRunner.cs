@@ -6,10 +6,9 @@ namespace ActorCluster.Client.Commits.Decisions;
 /// The only loop that runs a decision again. <see cref="DecisionRules"/> judges each attempt; a subclass says how it sends and waits.
 /// <code>
 ///                  an attempt                     after a lost race           in an outage, and after 100 attempts
-/// StreamCommand    decides in its stream's turn   joins the next turn         throws
-/// RequestRunner    fills and sends a commit       takes a turn at the streams throws
-/// HandlerRunner    also acknowledges the event    the same                    gives the event back
-/// DecisionStep     calls the commit's activity    its worker takes the turn   pauses on a timer, or parks
+/// RequestRunner    fills and sends a commit       joins a batch, or holds     throws
+/// HandlerRunner    also acknowledges the event    holds its streams           gives the event back
+/// DecisionStep     calls the commit's activity    its worker holds them       pauses on a timer, or parks
 /// </code>
 /// </summary>
 internal abstract class DecisionRunner

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Commits.Decisions;
@@ -32,7 +33,7 @@ internal sealed class Refusals
     /// <summary>The declaration of the exception's nearest class; null if it is no refusal. One with a status goes first.</summary>
     public DeclaredRefusal? Find(Exception thrown)
     {
-        for (var type = thrown is MistakeException ? null : thrown.GetType(); type is not null; type = type.BaseType)
+        for (var type = MayRefuse(thrown) ? thrown.GetType() : null; type is not null; type = type.BaseType)
         {
             if (Declared.Where(each => each.Class == type).MaxBy(each => each.Status) is { } found)
             {
@@ -42,4 +43,12 @@ internal sealed class Refusals
 
         return null;
     }
+
+    /// <summary>Outside a decision, only the application throws its own classes, but any library throws those of .NET.</summary>
+    private static bool MayRefuse(Exception thrown) => thrown is not MistakeException && ExceptionOrigins.Of(thrown) switch
+    {
+        ExceptionOrigin.Decision => true,
+        ExceptionOrigin.Client => false,
+        _ => !TypeFields.IsOfFramework(thrown.GetType()),
+    };
 }

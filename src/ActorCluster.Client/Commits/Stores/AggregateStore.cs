@@ -1,6 +1,7 @@
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Commits.Stores;
@@ -68,17 +69,41 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         return state => Task.FromResult(decide(state));
     }
 
+    /// <summary>A commit with one update. Unlike a function, the caller gets the state only when its events are stored.</summary>
     private async Task<LoadedStream<T?>> RunAsync(
         string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(decide);
+        var startedAt = UpdateStamp.Now();
+        var update = new Update<T>(topic, key, decide) { ExpectsNew = ExpectsNew, ShowsState = false };
         if (requestId is null)
         {
             AppendGuard.Of(calls).RefuseRepeatableUpdate(typeof(T), calls.Space);
         }
+        else
+        {
+            update = update.Once(requestId);
+        }
 
-        var command = new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation) { ExpectsNew = ExpectsNew };
-        await command.RunAsync().ConfigureAwait(false);
-        return command.Result;
+        using var runner = new RequestRunner<(OpenStream<T> Stream, T? State)>(
+            calls.Pinned(), commit => commit.Transaction!.RunInOrderAsync(transaction => transaction.RunAsync(update)), cancellation)
+        {
+            OfStore = typeof(T),
+        };
+        await runner.RunAsync().ConfigureAwait(false);
+        var (stream, state) = runner.Result;
+        if (runner.IsRepeat)
+        {
+            return await new AggregateLoader<T>(stream.Calls, topic, key).LoadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        var result = new LoadedStream<T?>(topic, key, stream.Version, state);
+        if (stream.IsChanged && AggregateType<T>.Instance.NeedsMetadata)
+        {
+            var stored = new AggregateLoader<T>(stream.Calls, topic, key) { ThroughVersion = stream.Version };
+            result = await stored.LoadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        return stream.IsChanged ? result with { Update = new(new(startedAt)) } : result;
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Legacy.Commits;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -94,5 +95,6 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
         var calls = cluster.InSpace(null).WithOwnChoice().WithTimeout(AttemptTimeout);
         var response = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
         _isAgreed = response.Read<FormatStatus>().Format >= Own;
+        EarlierStepInputs.Of(cluster).AreNeeded = !_isAgreed;
     }
 }

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Client.Topics.Declarations;
 
 /// <summary>Reports the mistakes in an application's classes all at once.</summary>
@@ -8,7 +10,7 @@ internal static class Mistakes
     {
         if (mistakes.Count > 0)
         {
-            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes.Distinct()));
+            throw ExceptionOrigins.OfClient(new InvalidOperationException(string.Join(Environment.NewLine, mistakes.Distinct())));
         }
     }
 }

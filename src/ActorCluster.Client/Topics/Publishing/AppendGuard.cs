@@ -38,7 +38,7 @@ internal sealed class AppendGuard
             var mistake = misplaced ?? (aggregate is null ? "" : DescribeUndecided(batch.Topic, aggregate.Name, isDelayed));
             if (!isDelayed && (misplaced is not null || isRegistered))
             {
-                throw new InvalidOperationException(mistake);
+                throw ExceptionOrigins.OfClient(new InvalidOperationException(mistake));
             }
 
             MistakeException.ThrowIfAny(mistake);
@@ -56,16 +56,16 @@ internal sealed class AppendGuard
     {
         if (s_isInFunction.Value?.Invoke() == true)
         {
-            throw new InvalidOperationException(
+            throw ExceptionOrigins.OfClient(new InvalidOperationException(
                 $"a commit's function can run again, and this update of {aggregate.Name} would then be applied again. Let it join the "
-                + $"commit with commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId");
+                + $"commit with commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId"));
         }
 
         if (HandlerLoads.In(space) is not null)
         {
-            throw new InvalidOperationException(
+            throw ExceptionOrigins.OfClient(new InvalidOperationException(
                 $"a handler can run twice, and this update of {aggregate.Name} would then be applied twice. Let it join the handler's "
-                + $"commit with Commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId");
+                + $"commit with Commit.UpdateAsync<{aggregate.Name}>(id, decide), or give it a requestId"));
         }
     }
 

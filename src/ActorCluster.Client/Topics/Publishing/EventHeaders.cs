@@ -27,6 +27,9 @@ internal sealed class EventHeaders
         _passOn = [.. _passOn, .. passOn];
     }
 
+    /// <summary>Headers that were collected earlier, such as those in the tags of a workflow's step.</summary>
+    public AddedHeaders? Around(Dictionary<string, string>? all) => all is null ? null : new(all, _passOn);
+
     /// <summary>Runs the callbacks, so call it in the flow of the application's call. Null if there is nothing to add.</summary>
     /// <param name="cause">Replaces the <see cref="Cause"/> of that flow.</param>
     public AddedHeaders? Collect(IReadOnlyDictionary<string, string>? cause = null)

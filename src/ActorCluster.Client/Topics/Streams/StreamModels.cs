@@ -1,4 +1,6 @@
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client;
@@ -18,4 +20,12 @@ public sealed class StreamEvent : Event
 
     /// <summary>Its place in its key's stream: 1, 2, 3, …</summary>
     public long Version { get; }
+
+    /// <summary>For a new event whose state a caller will see: the copy that the aggregate gets, which shows no estimates.</summary>
+    internal StreamEvent? Pending { get; init; }
+
+    /// <summary>An aggregate that rejects a new event has decided. One that rejects a stored event has a bug.</summary>
+    /// <inheritdoc cref="ExceptionOrigins.Note" path="/returns"/>
+    internal bool NoteRejection(Exception thrown) =>
+        ExceptionOrigins.Note(thrown, Offset == 0 ? ExceptionOrigin.Decision : ExceptionOrigin.Client);
 }

@@ -18,7 +18,7 @@ namespace ActorCluster.Core.Forgetting;
 /// <param name="Topic">The topic.</param>
 /// <param name="Key">The key.</param>
 /// <param name="WorkflowIds">Instances that go too, although they are not linked. A missing one is passed over.</param>
-internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<string> WorkflowIds) : RuleOperation
+internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<string> WorkflowIds) : RuleOperation, ICommitWrite
 {
     /// <exception cref="FormatException">The bytes are no such operation.</exception>
     public static ForgetStream Decode(ReadOnlyMemory<byte> bytes) =>
@@ -31,6 +31,12 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
         writer.Text(Key);
         writer.Texts(WorkflowIds);
         return writer.Written;
+    }
+
+    public void Describe(RecordWriter effects)
+    {
+        effects.Octet(9);
+        effects.Number((long)StableId.Of([Topic, Key, .. WorkflowIds]));
     }
 
     public override Rejection? Check(RuleContext context) => CheckStream(context)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
@@ -132,14 +133,29 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
 }
 
 /// <summary>Ends an instance and its children after their compensations. See <see cref="Cancellation"/>.</summary>
-internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOperation
+internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOperation, ICommitWrite
 {
     /// <summary>Whether it is part of a commit. The instance may then be missing, because a handler has yet to start it.</summary>
     public bool IsInCommit { get; init; }
 
+    public void Describe(RecordWriter effects)
+    {
+        effects.Octet(8);
+        effects.Text(Id);
+    }
+
     public override Rejection? Check(RuleContext context) => IsInCommit ? WorkflowNames.CheckId(Id) : RequireInstance(context, Id);
 
-    protected override int Change(WorkflowStore workflows) => new Cancellation(workflows).Request(Id, Reason);
+    protected override int Change(WorkflowStore workflows)
+    {
+        if (!workflows.IsInStepCommit)
+        {
+            return new Cancellation(workflows).Request(Id, Reason);
+        }
+
+        workflows.CancelsOfSteps.Enqueue(this);
+        return 1;
+    }
 }
 
 /// <summary>Ends the problem of a failed instance, which stays as it is. Only the audit trail keeps the reason.</summary>

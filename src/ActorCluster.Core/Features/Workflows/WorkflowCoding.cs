@@ -1,4 +1,5 @@
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
@@ -68,6 +69,8 @@ internal static class WorkflowCoding
     /// <summary>Operations that an earlier release cannot read have a kind of their own, which waits for the members' agreement.</summary>
     public static int KindOf(WorkflowOperation operation) => operation switch
     {
+        CompleteWork done when HasMessages(done.Events) || HasMessages(done.NextTurn?.Response ?? []) => LogKind.TurnWithCommit,
+        StageWork part when HasMessages(part.Events) => LogKind.TurnWithCommit,
         ConnectWorker { Worker.HasServiceFields: true } or ConnectWithLimits { Worker.HasServiceFields: true } => LogKind.WorkerDefaults,
         CompleteWork done when HasWaits(done.Events) || HasWaits(done.NextTurn?.Response ?? []) => LogKind.StateWaits,
         StageWork part when HasWaits(part.Events) => LogKind.StateWaits,
@@ -104,11 +107,13 @@ internal static class WorkflowCoding
         return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
     }
 
+    private static bool HasMessages(IReadOnlyList<WorkflowEvent> response) => response.Any(each => each.Commit is CommitMessage);
+
     private static bool HasWaits(IReadOnlyList<WorkflowEvent> response) =>
         response.Any(each => each.Kind == WorkflowEventKind.Looked || StateWaits.StreamOf(each) is not null);
 
     private static bool HasStreamEnds(IReadOnlyList<WorkflowEvent> response) =>
-        response.Any(each => each.Commit?.StreamConditions.Any(stream => stream.LastOffset is not null) == true);
+        response.Any(each => (each.Commit as Format11Commit)?.StreamConditions.Any(stream => stream.LastOffset is not null) == true);
 
     /// <summary>Most operations on an instance are its ID, a text and a flag.</summary>
     private static Codec About<T>(Func<T, (string Id, string? Text, bool Flag)> split, Func<string, string?, bool, T> join)

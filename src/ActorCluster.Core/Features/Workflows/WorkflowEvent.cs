@@ -1,8 +1,6 @@
 using System.Text;
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Events.Streams;
-using ActorCluster.Core.Kv;
 using ActorCluster.Core.Records;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Workflows;
 
@@ -154,9 +152,16 @@ internal sealed record WorkflowSender(string Id, string ExecutionId, int TaskId 
     public string? Version { get; init; }
 }
 
-/// <summary>Conditions and writes on single keys, and events to publish. All of them apply, or none.</summary>
-internal sealed record WorkflowCommit(
-    IReadOnlyList<KeyCompare> Conditions, IReadOnlyList<Put> Puts, IReadOnlyList<DeleteRange> Deletes, IReadOnlyList<Publish> Batches)
+/// <summary>What a step commits. All of it applies, or nothing.</summary>
+internal abstract record WorkflowCommit
 {
-    public IReadOnlyList<RequireStreamVersion> StreamConditions { get; init; } = [];
+    /// <summary>The same operations that a client's commit has. The first is a <c>RequireKeys</c>.</summary>
+    public abstract IReadOnlyList<Operation> PartsIn(INestedCommands commands);
+}
+
+/// <summary>The message of commits.proto.</summary>
+internal sealed record CommitMessage(ReadOnlyMemory<byte> Bytes) : WorkflowCommit
+{
+    /// <summary>Reads a copy, because a topic keeps its latest events in memory, and a turn's entry can be large.</summary>
+    public override IReadOnlyList<Operation> PartsIn(INestedCommands commands) => commands.ReadCommit(Bytes.ToArray());
 }

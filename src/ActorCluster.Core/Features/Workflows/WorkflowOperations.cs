@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events.Links;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
@@ -13,6 +14,11 @@ internal abstract record WorkflowOperation : RuleOperation
     public sealed override OperationResult Apply(RuleContext context)
     {
         var workflows = context.Open<WorkflowStore>();
+        if (workflows.IsInStepCommit)
+        {
+            return new WorkflowOutcome(Change(workflows));
+        }
+
         workflows.Outages.ExtendTimeouts();
         var changed = Change(workflows);
         workflows.Flush();
@@ -32,6 +38,12 @@ internal abstract record WorkflowOperation : RuleOperation
     protected static Rejection? RequireInstance(RuleContext context, string id) =>
         WorkflowRows.Instance(context.Store, id) is null ? WorkflowNames.NotFound(id) : null;
 
+    /// <summary>A step's commit also sees the instances that its entry has changed, and has yet to write.</summary>
+    protected static Instance? FindInstance(RuleContext context, string id) =>
+        context.Open<WorkflowStore>() is { IsInStepCommit: true } workflows
+            ? workflows.Instances.Find(id)
+            : WorkflowRows.Instance(context.Store, id);
+
     protected static Rejection Conflict(string id, string problem) => new(RejectionReason.Conflict, $"workflow instance '{id}' {problem}");
 
     protected abstract int Change(WorkflowStore workflows);
@@ -40,7 +52,7 @@ internal abstract record WorkflowOperation : RuleOperation
 /// <param name="Changed">How many instances or items the operation has changed.</param>
 internal sealed record WorkflowOutcome(int Changed) : LocalResult;
 
-internal sealed record StartWorkflow(string Id, string Name, string? Input) : WorkflowOperation
+internal sealed record StartWorkflow(string Id, string Name, string? Input) : WorkflowOperation, ICommitWrite
 {
     /// <summary>Null or empty for the <see cref="CurrentVersion"/>.</summary>
     public string? Version { get; init; }
@@ -75,9 +87,15 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
         Trace = Trace,
     };
 
+    public void Describe(RecordWriter effects)
+    {
+        effects.Octet(5);
+        effects.Number((long)StableId.Of([Id, Name, Version ?? "", Input ?? ""]));
+    }
+
     public override Rejection? Check(RuleContext context) =>
         WorkflowNames.CheckId(Id) ?? WorkflowNames.CheckName("workflow's name", Name) ?? WorkflowNames.CheckVersion(Version)
-        ?? (!KeepsExisting && WorkflowRows.Instance(context.Store, Id) is { Status: var status } && !Replaces.Has(status)
+        ?? (!KeepsExisting && FindInstance(context, Id) is { Status: var status } && !Replaces.Has(status)
             ? Conflict(Id, $"exists already, and is {status.Text()}")
             : null);
 
@@ -86,12 +104,14 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
 }
 
 /// <summary>A commit's start, which replaces an instance of the same workflow if that has ended without a problem.</summary>
-internal sealed record StartAnew(StartWorkflow Start) : WorkflowOperation
+internal sealed record StartAnew(StartWorkflow Start) : WorkflowOperation, ICommitWrite
 {
     public override string? Subject => Start.Subject;
 
+    public void Describe(RecordWriter effects) => Start.Describe(effects);
+
     public override Rejection? Check(RuleContext context) =>
-        (Start with { KeepsExisting = true }).Check(context) ?? WorkflowRows.Instance(context.Store, Start.Id) switch
+        (Start with { KeepsExisting = true }).Check(context) ?? FindInstance(context, Start.Id) switch
         {
             null => null,
             var other when !other.Name.Equals(Start.Name, StringComparison.OrdinalIgnoreCase) =>
@@ -106,13 +126,19 @@ internal sealed record StartAnew(StartWorkflow Start) : WorkflowOperation
     protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Start.Id, Start.ToEvent(), Start.Hub) ? 1 : 0;
 }
 
-internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation
+internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation, ICommitWrite
 {
     /// <summary>Whether the event is dropped if the instance is missing or has ended.</summary>
     public bool IsOptional { get; init; }
 
+    public void Describe(RecordWriter effects)
+    {
+        effects.Octet(6);
+        effects.Number((long)StableId.Of([Id, Name, Input ?? ""]));
+    }
+
     public override Rejection? Check(RuleContext context) => WorkflowNames.CheckName("event's name", Name)
-        ?? (IsOptional ? null : WorkflowRows.Instance(context.Store, Id) switch
+        ?? (IsOptional ? null : FindInstance(context, Id) switch
         {
             null => WorkflowNames.NotFound(Id),
             { Status: var status } when status.IsEnded() => Conflict(Id, $"has ended as {status.Text()}, and takes no events"),

@@ -78,6 +78,12 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
 
     public EntityMail Entities { get; }
 
+    /// <summary>Whether the parts of a step's commit are applied, inside another operation that will <see cref="Flush"/>.</summary>
+    public bool IsInStepCommit { get; set; }
+
+    /// <summary>They wait for the end of the operation, because a cancel can reach the instance whose turn is being recorded.</summary>
+    public Queue<CancelWorkflow> CancelsOfSteps { get; } = [];
+
     public static WorkflowStore Open(RuleContext context) => new(context, context.Earlier switch
     {
         { HasFormat6Workflows: true } => new Format6Workflows(),
@@ -97,6 +103,11 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     /// <summary>Ends an operation: leases the work that it has made ready, and writes the rows that it has changed.</summary>
     public void Flush()
     {
+        while (CancelsOfSteps.TryDequeue(out var cancel))
+        {
+            new Cancellation(this).Request(cancel.Id, cancel.Reason);
+        }
+
         Entities.Advance();
         WorkflowInvariants.CheckTurns(Work, Instances);
         Work.Flush();

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Commits;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Server.Terminal;
 using static ActorCluster.Server.Cli.Events.EventOptions;
 
@@ -37,8 +37,13 @@ internal static class StreamCommand
 
     private static async Task<int> ForgetAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
-        var body = new CommitBody(Forget: [new(parsed.NameOf(Topic), parsed.GetValue(Key)!, parsed.GetValue(Workflows))]);
-        var request = new ApiRequest(HttpMethod.Post, CommitCall.Route, Json.Of(body));
+        var stream = new StreamToForget
+        {
+            Topic = parsed.NameOf(Topic),
+            Key = parsed.GetValue(Key)!,
+            WorkflowIds = { parsed.GetValue(Workflows) ?? [] },
+        };
+        var request = new ApiRequest(HttpMethod.Post, CommitCall.Route, CommitJson.Of(new() { Forget = { stream } }));
         var response = await client.SendAsync(request, Repetition.OnlyIfNotDone, cancellation);
         Stdio.Out.WriteLine(response.GetProperty("forgotten")[0].GetRawText());
         return ExitCodes.Ok;

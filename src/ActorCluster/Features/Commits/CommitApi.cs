@@ -18,20 +18,20 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
     {
         RequiredLog.Check(call);
         RequestSpans.Continue(call.Headers);
-        var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitMessage.Parse(message.ToBytes().ToArray());
-        return await commits.CommitAsync(CommitMessage.Read(request, RequiredLog.OfCachedStates(call)), call.RequestAborted);
+        var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitChecks.Parse(message.ToBytes().ToArray());
+
+        return await commits.CommitAsync(request, RequiredLog.OfCachedStates(call), call.RequestAborted);
     }
 
     public async Task PostAsync(HttpContext context)
     {
-        var commit = await CommitJson.ReadAsync(context);
-        commit = commit with { Batches = IdempotencyKeys.WithIds(context.Request, commit.Batches, limits) };
-        var response = await commits.CommitAsync(commit, context.RequestAborted);
+        var commit = await CommitBodies.ReadAsync(context, limits);
+        var response = await commits.CommitAsync(commit, logId: 0, context.RequestAborted);
         var batches = response.Batches.Select(each =>
             new PublishedReply(each.FirstOffset, each.LastOffset, each.Duplicates, each.Duplicates > 0 ? each.Offsets : null));
-        var sagaIds = commit.Starts.Select(start => start.Id);
-        var workflowIds = commit.WorkflowStarts.Select(start => start.Id);
-        var forgotten = commit.Forgets.Count == 0 ? null : response.Forgotten.Select(Client.ForgetResult.Of);
+        var sagaIds = commit.Start.Select(start => start.Id);
+        var workflowIds = commit.StartWorkflows.Select(start => start.Id);
+        var forgotten = commit.Forget.Count == 0 ? null : response.Forgotten.Select(Client.ForgetResult.Of);
         var reply = new CommitReply(response.Revision, response.IsRepeat, batches, sagaIds, workflowIds, forgotten);
         await HttpReplies.WriteAsync(context, reply);
     }

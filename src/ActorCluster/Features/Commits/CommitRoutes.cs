@@ -1,14 +1,9 @@
 using ActorCluster.Access;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire.Commits;
-using ActorCluster.Core.Forgetting;
 using ActorCluster.Events.Routes;
 using ActorCluster.Http;
-using ActorCluster.Keys;
 using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Access.NamedPermissions;
-using static ActorCluster.Core.Auth.KeyAccess;
 using static ActorCluster.Routing.AccessRule;
 
 namespace ActorCluster.Commits;
@@ -19,7 +14,7 @@ internal static class CommitRoutes
     public static void Declare(GrpcRoutes<CommitApi> commits)
     {
         // This parser keeps unknown fields, so that they are refused.
-        var access = Call<CommitRequest>((caller, request) => CheckCommitAsync(caller, CommitMessage.Read(request)));
+        var access = Call<CommitRequest>(CommitChecks.AuthorizeAsync);
         commits.Direct("Commit", api => api.CommitAsync, access with { Parser = CommitRequest.Parser }, Audited.ByOperations);
     }
 
@@ -27,7 +22,7 @@ internal static class CommitRoutes
     {
         commits.Strict(
             "POST", "/v1/commit", api => api.PostAsync, Request(CheckBodyAsync), Audited.ByOperations,
-            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
+            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitRequest))
             {
                 Headers = [EventRoutes.IdempotencyKey],
             });
@@ -45,53 +40,5 @@ internal static class CommitRoutes
     }
 
     private static async ValueTask CheckBodyAsync(Caller caller, HttpContext context) =>
-        await CheckCommitAsync(caller, await PeekAsync(context, CommitJson.ReadAsync));
-
-    private static async ValueTask CheckCommitAsync(Caller caller, ParsedCommit commit)
-    {
-        await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
-        if (commit.Delivery is { } delivery)
-        {
-            await CheckGroupAsync(caller, delivery.Topic, delivery.Group);
-        }
-
-        foreach (var batch in commit.Batches)
-        {
-            caller.Require(Write, Named($"+topics/{batch.Topic}"));
-        }
-
-        foreach (var cancellation in commit.Cancellations)
-        {
-            caller.Require(Write, Named($"+topics/{cancellation.Topic}"));
-        }
-
-        foreach (var id in commit.Raises.Select(raise => raise.Id).Concat(commit.WorkflowCancels.Select(cancel => cancel.Id)))
-        {
-            await ActorCluster.Workflows.WorkflowPermissions.RequireInstanceAsync(caller, Write, id);
-        }
-
-        foreach (var forget in commit.Forgets)
-        {
-            caller.Require(Write, Named($"+erasures/{forget.Topic}"));
-            foreach (var name in ((ForgottenWorkflows)(await caller.AskAsync(new ForgottenWorkflowsQuery(forget)))!).Names)
-            {
-                caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(name));
-            }
-        }
-
-        foreach (var condition in commit.StreamConditions)
-        {
-            caller.Require(Read, Named($"+topics/{condition.Topic}"));
-        }
-
-        foreach (var start in commit.Starts)
-        {
-            caller.Require(Write, SagasOf(start.Definition));
-        }
-
-        foreach (var start in commit.WorkflowStarts)
-        {
-            caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(start.Name));
-        }
-    }
+        await CommitChecks.AuthorizeAsync(caller, await PeekAsync(context, peeked => CommitBodies.ReadAsync(peeked)));
 }

@@ -1,38 +1,40 @@
+using ActorCluster.Admission;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Http;
-using ActorCluster.Kv.Wire;
+using ActorCluster.Legacy.Commits;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
-using ActorCluster.Workflows;
-using CommitResponse = ActorCluster.Client.Wire.Commits.CommitResponse;
-using Forgotten = ActorCluster.Client.Wire.Commits.Forgotten;
+using ActorCluster.Telemetry;
+using Google.Protobuf;
 using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
-using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
-using StartAnew = ActorCluster.Core.Workflows.StartAnew;
 
 namespace ActorCluster.Commits;
 
-/// <summary>Applies conditions, key writes, events and starts as one entry of the log.</summary>
+/// <summary>Puts the commit of a request or a handler into the log, as one entry.</summary>
 internal sealed class CommitService(
-    SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, EventSettings events, RequestSettings limits)
+    CommitChecks checks, FormatGate formats, SagaService sagas, WaitingMembers waiting, EventSettings events, TimeProvider time)
 {
     /// <summary>Null without an archive.</summary>
     public ArchiveSettings? Archive { get; init; }
 
-    /// <exception cref="BadRequestException">The commit exceeds a limit.</exception>
+    /// <param name="commit">The commit, which is left as it is.</param>
+    /// <param name="logId">The log whose cached states the conditions can confirm; 0 for none.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="BadRequestException">The commit is malformed, or exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
-    public async Task<CommitResponse> CommitAsync(ParsedCommit commit, CancellationToken cancellation)
+    public async Task<CommitResponse> CommitAsync(CommitRequest commit, ulong logId, CancellationToken cancellation)
     {
-        RequireWithinLimits(commit);
-        var operations = OperationsOf(commit);
-        if (commit.Delivery is { } held && commit.NextTicket != 0)
+        checks.Check(commit);
+        var operations = OperationsOf(CommitChecks.Complete(commit, logId, Traces.Current));
+        if (commit.Acknowledge is { NextTicket: not 0 } held)
         {
             var holdMs = (long)events.RedeliverAfter.TotalMilliseconds;
-            var next = ReceiveNext.Of(held.Topic, held.Group, held.Member, commit.NextTicket, holdMs);
+            var next = ReceiveNext.Of(held.Topic, held.Group, held.Member, held.NextTicket, holdMs);
 
             // A heap without room for more unsettled events must still take the acknowledgement.
             var answer = await ExecuteAsync(commit, [.. operations, TopicChangeTranslation.OperationOf(next)], cancellation);
@@ -45,10 +47,25 @@ internal sealed class CommitService(
         return ResponseOf(commit, (await ExecuteAsync(commit, operations, cancellation)).EnsureSuccess());
     }
 
-    private CommitResponse ResponseOf(ParsedCommit commit, Answer answer)
+    private static Operation OperationOf(SagaStart wire)
+    {
+        var trace = Core.TraceContext.Parse(wire.Traceparent, wire.Tracestate);
+        var start = new Sagas.Wire.StartSaga
+        {
+            Definition = wire.Definition,
+            Id = wire.Id,
+            Input = CommitParts.Given(wire.Input) ?? ByteString.Empty,
+            MustBeNew = wire.MustBeNew,
+            Traceparent = trace?.Parent ?? "",
+            Tracestate = trace?.State ?? "",
+        };
+        return new() { StartSaga = start };
+    }
+
+    private CommitResponse ResponseOf(CommitRequest commit, Answer answer)
     {
         var next = answer.Results[^1].Received is { } received ? ClientMessages.Of(TopicChangeTranslation.ToCore(received)) : null;
-        var batches = answer.Results.SkipLast(next is null ? 0 : 1).TakeLast(commit.Batches.Count).Select(each => new PublishResponse
+        var batches = answer.Results.SkipLast(next is null ? 0 : 1).TakeLast(commit.Publish.Count).Select(each => new PublishResponse
         {
             FirstOffset = each.Published.FirstOffset,
             LastOffset = each.Published.LastOffset,
@@ -57,7 +74,7 @@ internal sealed class CommitService(
         });
         var isRepeat = !answer.Results[0].Txn.Succeeded;
         var forgotten = isRepeat
-            ? commit.Forgets.Select(_ => new Forgotten())
+            ? commit.Forget.Select(_ => new Forgotten())
             : answer.Results.Select(each => each.Local).OfType<StreamForgotten>().Select(ToWire);
         return new() { Revision = answer.Revision, IsRepeat = isRepeat, Batches = { batches }, Next = next, Forgotten = { forgotten } };
     }
@@ -69,59 +86,38 @@ internal sealed class CommitService(
         RemainingTopics = { result.Remains.Topics },
         RemainingSagas = { result.Remains.Sagas },
         HasKeyWrites = result.Remains.HasKeyWrites,
-        ArchivedUntilUnixMs = (workflowService.Time.GetUtcNow().ToUnixTimeMilliseconds() + Archive?.KeepsErasedMs) ?? 0,
+        ArchivedUntilUnixMs = (time.GetUtcNow().ToUnixTimeMilliseconds() + Archive?.KeepsErasedMs) ?? 0,
     };
 
-    private void RequireWithinLimits(ParsedCommit commit)
+    /// <summary>
+    /// The node completes the start of a saga from its definition, so that stays an operation of its own. It stands between the parts that
+    /// <see cref="CommitParts"/> applies before and after it.
+    /// </summary>
+    private Operation[] OperationsOf(CommitRequest commit)
     {
-        var most = limits.MaxOperations;
-        var conditions = commit.Conditions.Count + RequireStreamVersion.CountTowardLimit(commit.StreamConditions);
-        if (conditions > most || commit.Writes.Count + commit.Cancellations.Count > most
-            || commit.Starts.Count + commit.WorkflowStarts.Count + commit.Raises.Count + commit.WorkflowCancels.Count > most)
+        if (commit.Start.Count == 0)
         {
-            throw new BadRequestException(
-                $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
+            return Encode(commit);
         }
 
-        if (commit.Forgets.Sum(each => 1 + each.WorkflowIds.Count) > most)
-        {
-            throw new BadRequestException(
-                $"a commit forgets at most {most} streams and instances: see actorcluster.requests.max-operations");
-        }
-
-        var oversized = commit.WorkflowStarts.Select(start => workflowService.CheckPayload("input", start.Input))
-            .Concat(commit.Raises.Select(raise => workflowService.CheckPayload("event", raise.Input)))
-            .Concat(commit.WorkflowCancels.Select(cancel => workflowService.CheckPayload("reason", cancel.Reason)));
-        if (oversized.FirstOrDefault(each => each is not null) is { } large)
-        {
-            throw new BadRequestException(large.Message);
-        }
+        var before = commit.Clone();
+        var after = commit.Clone();
+        var place = Array.FindIndex(CommitParts.All, part => part.Field.FieldNumber == CommitRequest.StartFieldNumber);
+        Array.ForEach(CommitParts.All[place..], part => part.Field.Accessor.Clear(before));
+        Array.ForEach(CommitParts.All[..(place + 1)], part => part.Field.Accessor.Clear(after));
+        return [.. Encode(before), .. commit.Start.Select(OperationOf), .. after.CalculateSize() == 0 ? [] : Encode(after)];
     }
 
-    private static Operation[] OperationsOf(ParsedCommit commit)
+    private Operation[] Encode(CommitRequest commit)
     {
-        Operation[] keyWrites = commit.Writes.Count == 0 ? [] : [new() { Txn = new() { Success = { commit.Writes } } }];
-
-        // An ended delivery is the first thing to be reported. Sagas start early, so that they can hear the events of their own commit.
-        return
-        [
-            WireOperations.Of(LogKind.RequireKeys, new TxnRequest { Compare = { commit.Conditions } }),
-            .. commit.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
-            .. keyWrites,
-            .. commit.StreamConditions.Select(each => WireOperations.Of(each.Kind, each.Encode().Span)),
-            .. commit.Forgets.Select(each => WireOperations.Of(LogKind.Forget, each.Encode().Span)),
-            .. commit.Starts.Select(start => new Operation { StartSaga = start }),
-            .. commit.WorkflowStarts.Select(start => WorkflowCommands.ToWire(start.Replaces == default ? start : new StartAnew(start))),
-            .. commit.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),
-            .. commit.WorkflowCancels.Select(WorkflowCommands.ToWire),
-            .. commit.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),
-            .. commit.Batches.Select(TopicService.OperationOf),
-        ];
+        var message = commit.ToByteArray();
+        var earlier = formats.IsLatestInUse ? null : EarlierCommitKinds.OperationsOf(CommitKind.Instance.Read(message));
+        return earlier ?? [WireOperations.Of(LogKind.Commit, message)];
     }
 
     /// <summary>The start of a saga may need several commands.</summary>
-    private Task<Answer> ExecuteAsync(ParsedCommit commit, Operation[] operations, CancellationToken cancellation) =>
-        commit is { Starts: [], Batches: [var only] }
+    private Task<Answer> ExecuteAsync(CommitRequest commit, Operation[] operations, CancellationToken cancellation) =>
+        commit is { Start: [], Publish: [var only] }
             ? waiting.CommitAsync(only.Topic, operations, cancellation)
             : sagas.ExecuteAsync(operations, cancellation);
 }

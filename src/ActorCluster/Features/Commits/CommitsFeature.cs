@@ -1,11 +1,12 @@
 using ActorCluster.ActorStores;
 using ActorCluster.Client.Commits;
-using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events;
 using ActorCluster.Http;
+using ActorCluster.Legacy.Commits;
 using ActorCluster.Routing;
 using ActorCluster.Sagas;
+using ActorCluster.Serving;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Protocol;
 
@@ -14,9 +15,9 @@ namespace ActorCluster.Commits;
 /// <summary>Operations of several features in one entry of the log.</summary>
 internal sealed class CommitsFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [new ForgetKinds()];
+    public override IEnumerable<IOperationSet> Operations => [CommitKind.Instance, new EarlierCommitKinds()];
 
-    public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
+    public override void Start(Replica replica) => replica.Services.Add<Func<IStepCommits>>(() => StepsOf(replica));
 
     public override void Declare(RouteTable routes)
     {
@@ -28,9 +29,14 @@ internal sealed class CommitsFeature : ServedFeature
 
     private static CommitApi CommitsOf(Replica replica) => new(ServiceOf(replica), replica.Settings.Requests);
 
+    private static CommitChecks ChecksOf(Replica replica) => new(replica.Settings.Requests, replica.WorkflowService);
+
+    private static StepCommits StepsOf(Replica replica) =>
+        new(ChecksOf(replica), replica.Gate, replica, replica.Capacity, replica.Formats) { Space = replica.Scope.Space };
+
     private static CommitService ServiceOf(Replica replica) => new(
-        replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Events,
-        replica.Settings.Requests)
+        ChecksOf(replica), replica.Formats, replica.SagaService, replica.TopicService.Calls.Waiting, replica.Settings.Events,
+        replica.WorkflowService.Time)
     {
         Archive = replica.Node.Settings.Archive,
     };

@@ -56,7 +56,6 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamEnd, RequireStreamVersion.DecodeWithOffset, _ => StoresNothing),
-        new HandCodedKind<CancelDelayed>(LogKind.CancelDelayed, CancelDelayed.Decode, _ => FreesSpace),
         new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareIgnoredTypes, ChangeCoding.DecodeIgnoredTypes, CostOf),
@@ -87,13 +86,6 @@ internal sealed class TopicKinds : IOperationSet
 
     public static string RedriveTarget(string topic, string group, bool discards) => $"{topic}/{group}{(discards ? DiscardMark : "")}";
 
-    /// <summary>The operations that tie a command to one delivery, and acknowledge its event.</summary>
-    public static Machine.Wire.Operation[] Acknowledging(RequireDelivery delivery) =>
-    [
-        WireOperations.Of(LogKind.RequireDelivery, ChangeCoding.Encode(delivery).Span),
-        TopicChangeTranslation.OperationOf(delivery.Acknowledgement),
-    ];
-
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
     {
         Published published => new() { Published = EventsTranslation.ToWire(published) },
@@ -108,7 +100,7 @@ internal sealed class TopicKinds : IOperationSet
         ? receive with { IsScanShort = true, StandsIn = true }
         : throw new FormatException($"a change of kind {wire.KindCase} is not a receive");
 
-    private static OperationCost CostOf(Publish publish) => BulkData with { Topic = publish.Topic };
+    public static OperationCost CostOf(Publish publish) => BulkData with { Topic = publish.Topic };
 
     /// <summary>Consumers can start and work in a full space, because that may be the way to make room.</summary>
     private static OperationCost CostOf(TopicChange change) => change switch

@@ -29,6 +29,7 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.StateWaits, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.StartAnew, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.ShortDecisions, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.TurnWithCommit, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -50,7 +51,7 @@ internal sealed class WorkflowKinds : IOperationSet
         _ => null,
     };
 
-    private static OperationCost CostOf(WorkflowOperation operation) => operation switch
+    public static OperationCost CostOf(WorkflowOperation operation) => operation switch
     {
         GuardedChange change => CostOf(change.Guarded),
         StartWorkflow or StartOrSignal or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },

@@ -73,15 +73,8 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica));
 
-    private static ResponseEndpoint ResponsesOf(Replica replica)
-    {
-        var reader = replica.Services.Get<CommitReader>();
-        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Settings.Requests)
-        {
-            Space = replica.Scope.Space,
-        };
-        return new(new WorkResponses(replica.WorkflowService), commits);
-    }
+    private static ResponseEndpoint ResponsesOf(Replica replica) =>
+        new(new WorkResponses(replica.WorkflowService), replica.Services.Get<Func<IStepCommits>>()(), replica.Gate);
 }
 
 internal static class WorkflowFeatureServices

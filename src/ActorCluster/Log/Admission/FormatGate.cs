@@ -43,6 +43,9 @@ internal sealed class FormatGate(
     /// <summary>Whether this node has applied any agreement.</summary>
     public bool HasAgreement => Agreed > 0;
 
+    /// <summary>Whether the cluster has agreed on the latest format, so that using it here ends no way back.</summary>
+    public bool IsLatestInUse => (Cluster ?? this).HasAgreedOn(LogFormat.Known);
+
     /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
     public IReadOnlyList<NodeId> Unsupported => HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
 
@@ -74,7 +77,8 @@ internal sealed class FormatGate(
     public bool HasAgreedOn(int format) => format <= Agreed;
 
     /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
-    public bool IsOpenFor(ParsedCommand command) => HasAgreedOn(Math.Max(command.Format, Minimum)) || UnagreedLog.MayTake(command);
+    public bool IsOpenFor(ParsedCommand command) =>
+        HasAgreedOn(FormatFor(command)) || (!(HasAgreement && IsLatestInUse) && UnagreedLog.MayTake(command));
 
     /// <returns>The refusal; null if the command may enter the log.</returns>
     public async Task<Answer?> AdmitAsync(ParsedCommand command, CancellationToken token)
@@ -88,7 +92,7 @@ internal sealed class FormatGate(
         {
             var newest = command.Operations.MaxBy(operation => operation.Kind.Format).Value;
             var need = new FormatNeed($"operation {newest.GetType().Name}", AuditedCall.Current?.Caller);
-            var refusal = await RequireAsync(Math.Max(command.Format, Minimum), need, token);
+            var refusal = await RequireAsync(FormatFor(command), need, token);
             return refusal is null ? null : Failures.Of(Failure.Types.Code.Unavailable, refusal);
         }
         catch (ReadUnavailableException alone)
@@ -150,6 +154,9 @@ internal sealed class FormatGate(
         await AskAsync(HasAgreedOn(LogFormat.Known) ? [] : Members);
         return Status;
     }
+
+    /// <summary>A named space follows the cluster with its next command, so the agreement wakes no sleeping space.</summary>
+    private int FormatFor(ParsedCommand command) => IsLatestInUse ? LogFormat.Known : Math.Max(command.Format, Minimum);
 
     private string RefusalOf(int format)
     {

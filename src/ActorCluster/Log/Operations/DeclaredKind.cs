@@ -92,3 +92,19 @@ internal sealed class HandCodedKind<TOperation>(
 
     public override OperationCost CostOf(Operation operation) => cost((TOperation)operation);
 }
+
+/// <summary>
+/// A kind whose content stands for several operations. The reader of a command puts those in its place, so admission, the audit trail and
+/// the rules treat them like any others.
+/// </summary>
+internal abstract class CompositeKind(int number) : DeclaredKind(number)
+{
+    /// <returns>At least one operation, each with a declaration that has this kind's number.</returns>
+    /// <inheritdoc cref="DeclaredKind.Decode" path="/exception"/>
+    public abstract List<(DeclaredKind Kind, Operation Value)> Split(ReadOnlyMemory<byte> content);
+
+    public sealed override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown) =>
+        throw new InvalidOperationException("a composite kind has several operations");
+
+    public sealed override OperationCost CostOf(Operation operation) => throw new InvalidOperationException("each part has its own cost");
+}

@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Core.Audit;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
@@ -18,7 +19,13 @@ internal sealed class OperationCatalog
         _sets = [.. ofFeatures, new FormatKinds(), new TimeKinds()];
         _byNumber = _sets.SelectMany(set => set.Kinds).ToDictionary(kind => kind.Number);
         _setsByNumber = _sets.SelectMany(set => set.Kinds, (set, kind) => (kind.Number, set)).ToDictionary();
+        ReadCommit = Find(LogKind.Commit) is CompositeKind commits
+            ? message => commits.Split(message).ConvertAll(part => part.Value)
+            : null;
     }
+
+    /// <inheritdoc cref="Core.Machine.Command.ReadCommit"/>
+    public Func<ReadOnlyMemory<byte>, IReadOnlyList<Core.Operation>>? ReadCommit { get; }
 
     public IEnumerable<DeclaredKind> Kinds => _byNumber.Values;
 

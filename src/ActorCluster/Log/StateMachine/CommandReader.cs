@@ -9,6 +9,9 @@ namespace ActorCluster.StateMachine;
 /// <summary>An operation with its declaration and its bytes.</summary>
 internal readonly record struct ParsedOperation(DeclaredKind Kind, ReadOnlyMemory<byte> Content, Operation Value)
 {
+    /// <summary>Whether it is a further part of a <see cref="CompositeKind"/>, and so has the same bytes as the one before.</summary>
+    public bool IsFurtherPart { get; init; }
+
     public OperationCost Cost => Kind.CostOf(Value);
 }
 
@@ -19,6 +22,7 @@ internal readonly record struct ParsedOperation(DeclaredKind Kind, ReadOnlyMemor
 internal struct CommandReader(OperationCatalog operations, ReadOnlyMemory<byte> bytes, bool isStrict)
 {
     private WireReader _fields = new(bytes);
+    private Queue<ParsedOperation>? _furtherParts;
 
     public long AtUnixMs { get; private set; }
 
@@ -34,6 +38,11 @@ internal struct CommandReader(OperationCatalog operations, ReadOnlyMemory<byte> 
 
     public bool Next(out ParsedOperation operation)
     {
+        if (_furtherParts is not null && _furtherParts.TryDequeue(out operation))
+        {
+            return true;
+        }
+
         while (_fields.Next())
         {
             switch (_fields.Field)
@@ -66,11 +75,28 @@ internal struct CommandReader(OperationCatalog operations, ReadOnlyMemory<byte> 
         {
             var content = reader.Bytes();
             var kind = operations.Find(reader.Field) ?? throw new FormatException($"an operation has no kind {reader.Field}");
+            if (kind is CompositeKind composite)
+            {
+                return last is null && !reader.Next() ? Split(composite, content) : throw new FormatException("an operation has two kinds");
+            }
+
             var value = kind.Decode(content, isStrict, out var unknown);
             Unknown ??= isStrict && last is not null ? "an operation has two kinds" : unknown;
             last = new(kind, content, value);
         }
 
         return last ?? throw new FormatException("an operation without a kind");
+    }
+
+    private ParsedOperation Split(CompositeKind kind, ReadOnlyMemory<byte> content)
+    {
+        var parts = kind.Split(content);
+        _furtherParts = new(parts.Count);
+        for (var i = 1; i < parts.Count; i++)
+        {
+            _furtherParts.Enqueue(new(parts[i].Kind, content, parts[i].Value) { IsFurtherPart = true });
+        }
+
+        return new(parts[0].Kind, content, parts[0].Value);
     }
 }

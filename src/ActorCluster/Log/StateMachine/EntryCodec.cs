@@ -125,6 +125,6 @@ internal static class EntryCodec
 
         return reader.Unknown is { } unknown
             ? throw new FormatException(unknown)
-            : new Command(reader.AtUnixMs, all ?? (IReadOnlyList<Operation>)[first], reader.Request);
+            : new Command(reader.AtUnixMs, all ?? (IReadOnlyList<Operation>)[first], reader.Request) { ReadCommit = operations.ReadCommit };
     }
 }

@@ -47,6 +47,9 @@ internal sealed class ParsedCommand : IAdmittedCommand
 
     public bool IsThrottled => (_throttling ??= SumCosts().Throttling) == Throttling.Waits;
 
+    /// <summary>One operation for each that the bytes have.</summary>
+    private IEnumerable<ParsedOperation> Encoded => Operations.Where(each => !each.IsFurtherPart);
+
     /// <summary>Drops unknown fields, as protobuf clients expect. Refuses unknown kinds and enum values, and malformed bytes.</summary>
     public static bool TryParse(
         OperationCatalog catalog,
@@ -117,7 +120,7 @@ internal sealed class ParsedCommand : IAdmittedCommand
     {
         var content = new RecordWriter();
         operation.Write(content);
-        var all = Operations.Select(each => (each.Kind.Number, each.Content)).Append((operation.Kind, content.Written));
+        var all = Encoded.Select(each => (each.Kind.Number, each.Content)).Append((operation.Kind, content.Written));
         return new(_catalog, CommandBytes.Join(_atUnixMs, all)) { _throttling = _throttling };
     }
 
@@ -140,7 +143,7 @@ internal sealed class ParsedCommand : IAdmittedCommand
     }
 
     private ParsedCommand Rewrite(Func<ParsedOperation, (int, ReadOnlyMemory<byte>)> encode) =>
-        new(_catalog, CommandBytes.Join(_atUnixMs, Operations.Select(encode))) { _throttling = _throttling };
+        new(_catalog, CommandBytes.Join(_atUnixMs, Encoded.Select(encode))) { _throttling = _throttling };
 
     /// <summary>Clients of etcd recognize errors, such as an invalid sort option, by their text.</summary>
     private Answer? RefusalByKeyRules() =>

@@ -2,6 +2,8 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using ActorCluster.Client.Commits;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -44,6 +46,7 @@ internal sealed class OpenApiSchemas
         _ when Scalars.TryGetValue(type, out var scalar) => Scalar(scalar.Type, scalar.Format),
         _ when type.GetCustomAttribute<DescribedAsAttribute>() is { } described => Of(described.Shape),
         _ when type == typeof(RouteShapes.SagaDefinition) => Named(type.Name, () => SagaDefinition(type.Name)),
+        _ when type == typeof(CommitRequest) => OfCommit(CommitRequest.Descriptor),
         _ when type.IsAssignableTo(typeof(IMessage)) => Of(((IMessage)Activator.CreateInstance(type)!).Descriptor, isGateway: false),
         { IsGenericType: true } when type.GetGenericTypeDefinition() == typeof(RouteShapes.Either<,>) =>
             AnyOf([.. type.GenericTypeArguments.Select(Of)]),
@@ -139,6 +142,33 @@ internal sealed class OpenApiSchemas
             _ => Scalar("integer", "int64"),
         };
         return field.IsRepeated ? ListOf(one) : one;
+    }
+
+    /// <summary>A message in the form of <see cref="CommitJson"/>.</summary>
+    private JsonObject OfCommit(MessageDescriptor message) => message == Client.Wire.Topics.PublishRequest.Descriptor
+        ? Of(typeof(Client.Messages.BatchBody))
+        : Named($"commit.{message.Name}", () =>
+        {
+            var fields = CommitJson.FieldsOf(message);
+            var required = fields.Where(each => each is { Form: JsonForm.Required, Base64Name: null }).ToList();
+            var inBase64 = fields.Select(each => each.Base64Name).OfType<string>().Select(name => (name, OrNull(Scalar("string"))));
+            var schema = ObjectOf(
+                fields.Select(each => (each.Name, required.Contains(each) ? Of(each) : OrNull(Of(each)))).Concat(inBase64));
+            schema["required"] = JsonSerializer.SerializeToNode(required.Select(each => each.Name));
+            return schema;
+        });
+
+    private JsonObject Of(JsonField field)
+    {
+        var one = field switch
+        {
+            { Item: { } item } => OfCommit(item),
+            { Form: JsonForm.Embedded } or { Name: "value" } => [],
+            { Field.FieldType: FieldType.Bool } => Scalar("boolean"),
+            { Field.FieldType: FieldType.String or FieldType.Bytes } => Scalar("string"),
+            _ => Scalar("integer", field.Field.FieldType == FieldType.Int32 ? "int32" : "int64"),
+        };
+        return field.Field.IsRepeated ? ListOf(one) : one;
     }
 
     /// <summary>The schema that editors get. Its parts become schemas of the document, where generators look for them.</summary>

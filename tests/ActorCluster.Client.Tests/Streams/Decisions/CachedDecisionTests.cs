@@ -28,7 +28,7 @@ public sealed class CachedDecisionTests : ProductHost
     }
 
     [Fact]
-    public async Task A_stream_is_read_now_and_then_and_after_a_commit()
+    public async Task A_stream_is_read_now_and_then_and_after_a_commit_with_other_parts()
     {
         await Store.UpdateAsync("cup", Product.Add(1));
         for (var update = 0; update < UnreadStates.Run; update++)
@@ -38,7 +38,10 @@ public sealed class CachedDecisionTests : ProductHost
 
         Assert.Equal("ReadStreams Publish", await CallsOfAsync(() => Store.UpdateAsync("cup", Product.Add(1))));
         Assert.Equal("Commit", await CallsOfAsync(() => UpdateAsync(Own, "commit", Product.Add(1))));
-        Assert.Equal("ReadStreams Commit", await CallsOfAsync(() => UpdateAsync(Own, "commit", Product.Add(1))));
+        Assert.Equal("Commit", await CallsOfAsync(AddAndPutAsync));
+        Assert.Equal("ReadStreams Commit", await CallsOfAsync(AddAndPutAsync));
+
+        Task AddAndPutAsync() => Own.CommitAsync(commit => commit.Put("added", "cup").UpdateAsync("cup", Product.Add(1)));
     }
 
     [Fact]

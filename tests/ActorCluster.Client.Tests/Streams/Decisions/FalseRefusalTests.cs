@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Hosting;
@@ -36,7 +37,7 @@ public sealed class FalseRefusalTests : ProductHost
         using var client = ClientThatAwaits(() => throw _denied);
         var commit = CommitOf(client, new() { AreRequired = areRequired });
 
-        var attempt = await commit.OutcomeOfAsync(commit.FillAsync(filled => filled.LoadAsync<Product>("a")));
+        var attempt = await commit.Transaction!.OutcomeOfAsync(commit.FillAsync(filled => filled.LoadAsync<Product>("a")));
 
         Assert.Equal(code, attempt.Code);
     }
@@ -70,8 +71,46 @@ public sealed class FalseRefusalTests : ProductHost
     }
 
     [Fact]
-    public void A_subclass_of_a_declared_refusal_is_one() =>
-        Assert.NotNull(Declaring<ArithmeticException>().Find(new OverflowException()));
+    public async Task A_subclass_of_a_declared_refusal_is_one()
+    {
+        using var client = NewInstance();
+
+        var result = await CommitOf(client, Declaring<ArithmeticException>())
+            .TryUpdateAsync<Product>("cup", _ => throw new OverflowException());
+
+        Assert.True(result.IsRefused);
+    }
+
+    [Fact]
+    public async Task A_declared_class_of_the_framework_is_a_refusal_only_if_a_decision_throws_it()
+    {
+        var refusals = Declaring<InvalidOperationException>();
+        await Cluster.AppendUncheckedAsync("products", "old", 0, [new NewEvent("FromALaterBuild", "old", "{}")]);
+
+        var decided = await Record.ExceptionAsync(() =>
+            Products.UpdateAsync("cup", IEnumerable<object> (_) => throw new InvalidOperationException()));
+        var published = await Record.ExceptionAsync(() => Cluster.Topics.PublishAsync("cup", new Stocked(1)));
+        var loaded = await Record.ExceptionAsync(() => Products.UpdateAsync("old", Product.Add(1)));
+        var elsewhere = Record.Exception(() => Array.Empty<int>().First());
+
+        Assert.NotNull(refusals.Find(decided!));
+        Assert.All([published, loaded, elsewhere], bug => Assert.Null(refusals.Find(Assert.IsAssignableFrom<Exception>(bug))));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_bad_ID_dooms_the_commit_whether_its_exception_is_caught_or_never_awaited(bool isAwaited)
+    {
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => Cluster.CommitAsync(async commit =>
+        {
+            var bad = commit.UpdateAsync("", Product.Add(1));
+            await (isAwaited ? Assert.ThrowsAsync<ArgumentException>(() => bad) : Task.CompletedTask);
+            await commit.UpdateAsync("cup", Product.Add(1));
+        }));
+
+        Assert.Null(await LeftAsync("cup"));
+    }
 
     [Fact]
     public async Task A_caught_refusal_dooms_no_commit_in_the_flow_of_a_workflow_with_earlier_defaults()
@@ -89,8 +128,11 @@ public sealed class FalseRefusalTests : ProductHost
 
     private static Refusals Declaring<TException>() => new() { Declared = [new(typeof(TException), Status: null)], AreRequired = true };
 
-    private static AtomicCommit CommitOf(ActorClusterClient client, Refusals refusals) =>
-        new() { Loads = new(client.Calls, CancellationToken.None) { Refusals = refusals } };
+    private static AtomicCommit CommitOf(ActorClusterClient client, Refusals refusals)
+    {
+        var draft = new CommitDraft();
+        return new() { Draft = draft, Transaction = new(new(client.Calls, CancellationToken.None) { Refusals = refusals }, draft) };
+    }
 
     private ActorClusterClient ClientThatAwaits(Func<Task> afterRead) =>
         new RecordedRequests(Host) { Responding = name => name == "ReadStreams" ? afterRead() : Task.CompletedTask }.NewClient();

@@ -50,7 +50,7 @@ public sealed class LostOutcomeTests : ProductHost
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.CommitAsync(commit =>
         {
             _runs++;
-            return commit.UpdateAsync("cup", Product.Add(1));
+            return commit.Put("added", "cup").UpdateAsync("cup", Product.Add(1));
         }));
 
         Assert.Equal((1, 1), (_runs, await LeftAsync("cup")));

@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Tests.Workflows;
@@ -22,7 +23,7 @@ internal static class LinkRig
     public static Put PutOf(string key) => new(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
 
     public static WorkflowEvent CommitAction(int task, string key, params Publish[] batches) =>
-        WorkflowRig.Activity(task, WorkflowNames.Commit) with { Commit = new([], [PutOf(key)], [], batches) };
+        WorkflowRig.Activity(task, WorkflowNames.Commit) with { Commit = new Format11Commit([], [PutOf(key)], [], batches) };
 
     public static void Must(this WorkflowRig rig, params Operation[] operations) => Assert.Null(rig.Apply(operations).Rejection);
 

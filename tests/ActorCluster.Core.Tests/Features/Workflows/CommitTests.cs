@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using Xunit;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
@@ -18,7 +19,7 @@ public sealed class CommitTests
 
     internal static WorkflowEvent Commit(int task, byte key, params KeyCompare[] conditions) => Activity(task, WorkflowNames.Commit) with
     {
-        Commit = new(
+        Commit = new Format11Commit(
             conditions, [new Put(new[] { key }, "v"u8.ToArray())], [], [new Publish("t", [new NewEvent("paid", "", "1"u8.ToArray())])]),
     };
 

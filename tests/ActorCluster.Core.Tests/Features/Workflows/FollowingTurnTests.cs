@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
@@ -84,11 +85,12 @@ public sealed class FollowingTurnTests
     {
         var decision = Decision(0);
         RequireStreamVersion[] conditions = [new("t", "k", 0) { LastOffset = 0 }, new("t", "l", 2) { LastOffset = 7 }, new("t", "m", 1)];
-        var cached = Following(decision with { Commit = decision.Commit! with { StreamConditions = conditions } }, End());
+        var commit = (Format11Commit)decision.Commit! with { StreamConditions = conditions };
+        var cached = Following(decision with { Commit = commit }, End());
 
         var decoded = (CompleteWork)WorkflowCoding.Decode(WorkflowCoding.Encode(cached));
 
-        Assert.Equal(conditions, decoded.Events[0].Commit!.StreamConditions);
+        Assert.Equal(conditions, ((Format11Commit)decoded.Events[0].Commit!).StreamConditions);
         Assert.Equal([End()], decoded.TurnAfterCommit!);
         Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(cached with { TurnAfterCommit = null }));
         Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(Following(decision, End())));

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Core.Workflows.Rows;
@@ -47,7 +48,8 @@ public sealed class LostWorkTests
         Begin();
         _rig.Turn("a", Activity(0, "charge"));
         _rig.Finish("a", 0, Result());
-        _rig.Turn("a", Activity(1, WorkflowNames.Commit) with { Commit = new([], [], [], [StateWaitRig.AppendOf("7")]) });
+        var commit = new Format11Commit([], [], [], [StateWaitRig.AppendOf("7")]);
+        _rig.Turn("a", Activity(1, WorkflowNames.Commit) with { Commit = commit });
         _rig.Turn("a", Activity(2, WorkflowNames.Commit) with { Failure = new("no_space", "the disk is full") });
         _rig.Turn("a", Timer(3, long.MaxValue / 2));
 

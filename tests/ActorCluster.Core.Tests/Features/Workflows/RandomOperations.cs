@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Circuits;
@@ -114,7 +115,10 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         var append = new Publish("s", [new NewEvent("paid", "k", "1"u8.ToArray())]) { ExpectedVersions = [new("k", version)] };
         return Tagged(task, WorkflowNames.Commit, WorkflowTags.CommitResult, "7") with
         {
-            Commit = new([], [], [], [append]) { StreamConditions = [new RequireStreamVersion("s", "k", version) { LastOffset = offset }] },
+            Commit = new Format11Commit([], [], [], [append])
+            {
+                StreamConditions = [new RequireStreamVersion("s", "k", version) { LastOffset = offset }],
+            },
         };
     }
 

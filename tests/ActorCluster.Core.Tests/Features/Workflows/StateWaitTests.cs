@@ -2,6 +2,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Core.Workflows.Rules;
@@ -62,7 +63,7 @@ public sealed class StateWaitTests
     [Fact]
     public void A_commit_of_the_same_turn_counts_as_a_change()
     {
-        var commit = Activity(1, WorkflowNames.Commit) with { Commit = new([], [], [], [AppendOf("7")]) };
+        var commit = Activity(1, WorkflowNames.Commit) with { Commit = new Format11Commit([], [], [], [AppendOf("7")]) };
 
         _rig.Turn("a", Wait(0, "7"), Look(0, version: 0), commit);
 

@@ -28,9 +28,7 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
     [InlineData("{'publish': [{'topic': 't'}]}")]
     [InlineData("{'publish': [{'topic': '..', 'events': [{'data': 'MQ=='}]}]}")]
     [InlineData("{'publish': [{'topic': 't', 'events': [{'data': 'MQ=='}], 'expectedLastOffset': 9}]}")]
-    [InlineData("{'start': [{'definition': 'd'}]}")]
     [InlineData("{'start': [{'definition': 'd', 'id': 's'}]}")]
-    [InlineData("{'startWorkflows': [{'name': 'w'}]}")]
     [InlineData("{'startWorkflows': [{'id': 'w'}]}")]
     [InlineData("{'raiseEvents': [{'id': 'missing', 'name': 'go'}]}")]
     [InlineData("{'cancelDelayed': [{'key': 'k'}]}")]
@@ -57,7 +55,7 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
             .Publish(name, NewEvent.Of("e", "k", new { text = new string('ü', length) }) with { MessageId = "1" })
             .StartWorkflow("w", (Bytes)" [1, 2] ", version: "2").StartWorkflow("w", (Bytes)"null")
             .CancelDelayed(name, "k", type: "")
-            .ToRequest(node.Client.Calls.Values);
+            .Draft.ToRequest(node.Client.Calls.Values);
 
         Assert.False((await SendAsync(request)).IsRepeat);
         var json = await PostAsync(request);
@@ -95,5 +93,5 @@ public sealed class CommitMessageTests(EventNode node) : IClassFixture<EventNode
         node.Client.Calls.NodeAt(0).CallAsync(CommitCall.Method, request, CommitResponse.Parser, level: null, default);
 
     private Task<JsonElement> PostAsync(CommitRequest request) =>
-        node.Client.Calls.NodeAt(0).SendAsync(new(HttpMethod.Post, CommitCall.Route, CommitBodies.Of(request)), default);
+        node.Client.Calls.NodeAt(0).SendAsync(new(HttpMethod.Post, CommitCall.Route, CommitJson.Of(request)), default);
 }

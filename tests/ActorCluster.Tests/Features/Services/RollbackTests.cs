@@ -5,6 +5,7 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Events;
@@ -53,6 +54,20 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal($"{Open} It is held there by n1.", (await StatusOfAsync(node)).Describe());
         Assert.True(node.Node.Replica.Formats.HasAgreedOn(LogFormat.Minimum));
         Assert.DoesNotContain(await node.Node.Replica.AuditAsync(), record => record.Change.Action == "cluster.format");
+    }
+
+    [Fact]
+    public async Task Under_a_hold_a_step_that_starts_a_workflow_is_retried_and_changes_nothing()
+    {
+        var node = await StartNodeAsync("hold-log-format = on");
+        var host = Build(node, hasWorker: true);
+        await host.StartAsync();
+        var workflows = host.Services.GetRequiredService<DurableTaskClient>();
+
+        await workflows.ScheduleNewOrchestrationInstanceAsync("starting");
+
+        await Eventually.HoldsAsync("it is a problem", () => node.Node.Replica.WorkflowHealth.CountOf(WaitProblem.Retrying) == 1);
+        Assert.Null(await node.Client.Keys.GetAsync("started"));
     }
 
     [Fact]
@@ -236,6 +251,9 @@ public sealed class RollbackTests : IAsyncLifetime
         return outcome;
     });
 
+    private static Task StartFailingAsync(TaskOrchestrationContext context) =>
+        context.CommitAsync(new AtomicCommit().Put("started", "1").StartWorkflow("failing"));
+
     private async Task RunProgramAsync(EventNode node, string space)
     {
         var host = Build(node, hasWorker: true, space);
@@ -286,6 +304,7 @@ public sealed class RollbackTests : IAsyncLifetime
         {
             builder.Services.AddWorkflows(tasks => tasks
                     .AddOrchestratorFunc<string, string>("handle", HandleAsync)
+                    .AddOrchestratorFunc("starting", StartFailingAsync)
                     .AddOrchestratorFunc("failing", _ => Task.FromException(new TimeoutException()))
                     .AddActivityFunc("notify", _ => Task.CompletedTask))
                 .GuardActivity("notify", new() { Timeout = TimeSpan.FromMinutes(1) });

@@ -2,6 +2,7 @@ using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Commits;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Workflows;
@@ -19,7 +20,6 @@ public sealed class WorkflowServicesTests : PatientTestKit
     private readonly ServiceBench _bench;
     private readonly TaskHubService _hub;
     private readonly InstanceEndpoint _instances;
-    private readonly CommitActions _commits;
     private readonly ResponseEndpoint _responses;
     private readonly WorkersService _workers;
     private readonly WorkflowsApi _api;
@@ -37,8 +37,9 @@ public sealed class WorkflowServicesTests : PatientTestKit
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
         _hub = new(service, _bench.View, _ => null);
         _instances = new(service, _bench.Gate);
-        _commits = new(WorkflowCommits.Read, _bench.Gate, _bench, capacity, settings.Requests);
-        _responses = new(new(service), _commits);
+        var formats = new FormatGate(new FakePeers((_, _) => null!), () => LogFormat.Known, () => Task.CompletedTask, _ => null!);
+        var commits = new StepCommits(new(settings.Requests, service), _bench.Gate, _bench, capacity, formats);
+        _responses = new(new(service), commits, _bench.Gate);
         _workers = new(service, _responses);
         _api = new(_bench, service);
     }

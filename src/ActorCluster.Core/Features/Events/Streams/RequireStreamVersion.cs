@@ -21,9 +21,6 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
 
     public int Kind => LastOffset is null ? LogKind.RequireStreamVersion : LogKind.RequireStreamEnd;
 
-    /// <summary>A client adds a condition with an offset beside an append, so that one does not count.</summary>
-    public static int CountTowardLimit(IEnumerable<RequireStreamVersion> conditions) => conditions.Count(each => each.LastOffset is null);
-
     public static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: false);
 
     public static RequireStreamVersion DecodeWithOffset(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: true);

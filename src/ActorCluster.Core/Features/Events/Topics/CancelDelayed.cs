@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Events.Topics;
 /// <param name="Topic">The topic, which need not exist.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Type">Only events of this type; empty for all.</param>
-internal sealed record CancelDelayed(string Topic, string Key, string Type) : RuleOperation
+internal sealed record CancelDelayed(string Topic, string Key, string Type) : RuleOperation, ICommitWrite
 {
     public static CancelDelayed Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -24,6 +24,12 @@ internal sealed record CancelDelayed(string Topic, string Key, string Type) : Ru
         writer.Text(Key);
         writer.Text(Type);
         return writer.Written;
+    }
+
+    public void Describe(RecordWriter effects)
+    {
+        effects.Octet(7);
+        effects.Number((long)StableId.Of([Topic, Key, Type]));
     }
 
     public override Rejection? Check(RuleContext context) => Names.Check("topic", Topic)

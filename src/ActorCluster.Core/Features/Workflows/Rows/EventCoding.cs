@@ -1,6 +1,4 @@
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Events.Streams;
-using ActorCluster.Core.Kv;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows.Rows;
@@ -8,6 +6,13 @@ namespace ActorCluster.Core.Workflows.Rows;
 /// <summary>The form of an event in the log and in the store. Rare fields stand behind one flag.</summary>
 internal static class EventCoding
 {
+    private enum CommitForm : byte
+    {
+        None,
+        Lists,
+        Message,
+    }
+
     public static ReadOnlyMemory<byte> Encode(WorkflowEvent item)
     {
         var writer = new RecordWriter();
@@ -56,7 +61,7 @@ internal static class EventCoding
             Sender = reader.Flag() ? ReadSender(ref reader) : null,
             LockSet = reader.Flag() ? reader.Texts() : null,
             CarrierName = reader.OptionalText(),
-            Commit = reader.Flag() ? ReadCommit(ref reader) : null,
+            Commit = ReadCommit(ref reader),
         };
     }
 
@@ -100,52 +105,31 @@ internal static class EventCoding
         writer.Optional(item.Sender, WriteSender);
         writer.Optional(item.LockSet, FieldCoding.Texts);
         writer.OptionalText(item.CarrierName);
-        writer.Optional(item.Commit, WriteCommit);
+        WriteCommit(writer, item.Commit);
     }
 
-    private static void WriteCommit(RecordWriter writer, WorkflowCommit commit)
+    private static void WriteCommit(RecordWriter writer, WorkflowCommit? commit)
     {
-        writer.List(commit.Conditions, static (to, condition) =>
+        switch (commit)
         {
-            to.Bytes(condition.Keys.Key.Span);
-            to.Numbers((long)condition.Target, (long)condition.Result, condition.Number);
-            to.Bytes(condition.Value.Span);
-        });
-        writer.List(commit.Puts, static (to, put) =>
-        {
-            to.Bytes(put.Key.Span);
-            to.Bytes(put.Value.Span);
-            to.Number(put.Lease);
-        });
-        writer.List(commit.Deletes, static (to, delete) => to.Bytes(delete.Keys.Key.Span));
-
-        // A stream's condition is stored as a batch without events, which no commit can have otherwise.
-        var conditions = commit.StreamConditions.Select(each => new Publish(each.Topic, [])
-        {
-            ExpectedVersions = [new(each.Key, each.Version)],
-            ExpectedLast = each.LastOffset is { } offset ? new(offset) : null,
-        });
-        List<Publish> batches = [.. commit.Batches, .. conditions];
-        writer.List(batches, static (to, batch) => to.Bytes(PublishCoding.Encode(batch).Span));
+            case CommitMessage message:
+                writer.Octet((byte)CommitForm.Message);
+                writer.Bytes(message.Bytes.Span);
+                break;
+            case Format11Commit lists:
+                writer.Octet((byte)CommitForm.Lists);
+                lists.Write(writer);
+                break;
+            default:
+                writer.Octet((byte)CommitForm.None);
+                break;
+        }
     }
 
-    /// <summary>Copies the events, because a topic keeps its latest ones in memory.</summary>
-    private static WorkflowCommit ReadCommit(ref CompactReader reader) => WithStreamConditions(new(
-        reader.List(static (ref from) => new KeyCompare(
-            KeyRange.Single(from.Bytes()), (CompareTarget)from.Number(), (CompareResult)from.Number(), from.Number(), from.Bytes())),
-        reader.List(static (ref from) => new Put(from.Bytes(), from.Bytes(), from.Number())),
-        reader.List(static (ref from) => new DeleteRange(KeyRange.Single(from.Bytes()))),
-        reader.List(static (ref from) => PublishCoding.Decode(from.Bytes().ToArray()))));
-
-    private static WorkflowCommit WithStreamConditions(WorkflowCommit stored) => stored with
+    private static WorkflowCommit? ReadCommit(ref CompactReader reader) => reader.Choice<CommitForm>() switch
     {
-        Batches = [.. stored.Batches.Where(batch => batch.Events.Count > 0)],
-        StreamConditions =
-        [
-            .. from batch in stored.Batches
-               where batch.Events.Count == 0
-               from check in batch.ExpectedVersions
-               select new RequireStreamVersion(batch.Topic, check.Key, check.Version) { LastOffset = batch.ExpectedLast?.Value },
-        ],
+        CommitForm.Message => new CommitMessage(reader.Bytes()),
+        CommitForm.Lists => Format11Commit.Read(ref reader),
+        _ => null,
     };
 }

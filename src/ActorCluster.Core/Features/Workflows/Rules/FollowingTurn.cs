@@ -22,7 +22,7 @@ internal sealed class FollowingTurn(WorkflowStore workflows, Instance instance)
     /// <returns>False if nothing has changed, and an ordinary turn must follow.</returns>
     public bool TryRecord(WorkItem first, List<WorkflowEvent> actions, IReadOnlyList<WorkflowEvent> response)
     {
-        var isUndisturbed = instance is
+        var isUndisturbed = workflows.CancelsOfSteps.Count == 0 && instance is
         {
             Status: WorkflowStatus.Running, Inbox.Count: 1, Cancel: CancelStage.None, TentativeRewind: RewindReach.None,
         };

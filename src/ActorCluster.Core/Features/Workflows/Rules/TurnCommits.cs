@@ -13,6 +13,8 @@ internal sealed class TurnCommits(RuleContext context)
 
     private readonly HashSet<string> _written = [];
 
+    private INestedCommands Commands => context.Get<INestedCommands>();
+
     /// <param name="instanceId">The instance that commits.</param>
     /// <param name="action">Has either a commit, or the failure with which the worker's node has refused it.</param>
     /// <returns>The activity's result.</returns>
@@ -23,7 +25,8 @@ internal sealed class TurnCommits(RuleContext context)
             return Activities.Failed(action.Failure ?? WorkflowFailure.Permanent("invalid", "the commit is empty"));
         }
 
-        if (FirstWritten(commit) is { IsEmpty: false } twice)
+        var parts = commit.PartsIn(Commands);
+        if (FirstWritten(parts) is { IsEmpty: false } twice)
         {
             var key = Encoding.UTF8.GetString(twice.Span[..Math.Min(twice.Length, MaxKeyBytesShown)]);
             var message = $"another commit of this turn writes key '{key}': await that one first";
@@ -31,36 +34,32 @@ internal sealed class TurnCommits(RuleContext context)
             return Failed(instanceId, new(RejectionReason.Conflict, message) { Condition = condition });
         }
 
-        var store = context.Get<KvStore>();
-        var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
-        CommitIds? ids = !context.Earlier.DerivesNoIds && CommitIds.AreNeededBy(commit) ? new CommitIds(context.Store, instanceId) : null;
-        var publishes = ids?.AddTo(commit.Batches, SpaceInIdsOf(instanceId, action)) ?? commit.Batches;
-        var (results, rejection) = context.Get<INestedCommands>()
-            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. publishes], instanceId);
+        CommitIds? ids = !context.Earlier.DerivesNoIds && CommitIds.AreNeededBy(parts) ? new CommitIds(context.Store, instanceId) : null;
+        parts = ids?.AddTo(parts, SpaceInIdsOf(instanceId, action)) ?? parts;
+        var workflows = context.Open<WorkflowStore>();
+        workflows.IsInStepCommit = true;
+        var (results, rejection) = Commands.Apply(parts, instanceId);
+        workflows.IsInStepCommit = false;
         if (rejection is not null)
         {
             return Failed(instanceId, rejection);
         }
 
         ids?.NoteApplied();
-        _written.UnionWith(WritesOf(commit).Select(NameOf));
+        _written.UnionWith(WritesOf(parts).Select(NameOf));
         if (!context.Earlier.IgnoresCommitResults && action.Tags?.GetValueOrDefault(WorkflowTags.CommitResult) is { } result)
         {
             return new(WorkflowEventKind.ActivityCompleted) { Data = result == "" ? null : result };
         }
 
-        // A topic's name needs no escapes.
-        var batches = commit.Batches.Zip(results.OfType<Published>(), (batch, stored) =>
-            $$"""{"topic":"{{batch.Topic}}","firstOffset":{{stored.First.Value}},"lastOffset":{{stored.Last.Value}}}""");
-        var json = $$"""{"revision":{{store.Reader.Revision.Value}},"batches":[{{string.Join(',', batches)}}]}""";
-        return new(WorkflowEventKind.ActivityCompleted) { Data = json };
+        return new(WorkflowEventKind.ActivityCompleted) { Data = ResultOf(parts, results) };
     }
 
     /// <summary>Whether an earlier commit of this entry has written one of the action's keys.</summary>
-    public bool Overlaps(WorkflowEvent action) => action.Commit is { } commit && !FirstWritten(commit).IsEmpty;
+    public bool Overlaps(WorkflowEvent action) => action.Commit is { } commit && !FirstWritten(commit.PartsIn(Commands)).IsEmpty;
 
-    private static IEnumerable<ReadOnlyMemory<byte>> WritesOf(WorkflowCommit commit) =>
-        commit.Puts.Select(put => put.Key).Concat(commit.Deletes.Select(delete => delete.Keys.Key));
+    private static IEnumerable<ReadOnlyMemory<byte>> WritesOf(IReadOnlyList<Operation> parts) =>
+        parts.OfType<Txn>().SelectMany(txn => txn.Success).Select(write => write is Put put ? put.Key : ((DeleteRange)write).Keys.Key);
 
     private static string NameOf(ReadOnlyMemory<byte> key) => Encoding.Latin1.GetString(key.Span);
 
@@ -85,6 +84,21 @@ internal sealed class TurnCommits(RuleContext context)
             ? space
             : "";
 
-    private ReadOnlyMemory<byte> FirstWritten(WorkflowCommit commit) =>
-        WritesOf(commit).Concat(commit.Conditions.Select(each => each.Keys.Key)).FirstOrDefault(key => _written.Contains(NameOf(key)));
+    private ReadOnlyMemory<byte> FirstWritten(IReadOnlyList<Operation> parts) => WritesOf(parts)
+        .Concat(((RequireKeys)parts[0]).Conditions.Select(each => each.Keys.Key))
+        .FirstOrDefault(key => _written.Contains(NameOf(key)));
+
+    private string ResultOf(IReadOnlyList<Operation> parts, IReadOnlyList<OperationResult> results)
+    {
+        // A topic's name needs no escapes.
+        var batches = parts.OfType<Publish>().Zip(results.OfType<Published>(), (batch, stored) =>
+            $$"""{"topic":"{{batch.Topic}}","firstOffset":{{stored.First.Value}},"lastOffset":{{stored.Last.Value}}}""");
+        List<string> ids = [.. parts.Select(CommitIds.StartOf).OfType<StartWorkflow>().Select(start => Quoted(start.Id))];
+        var started = ids.Count == 0 ? "" : $",\"workflowIds\":[{string.Join(',', ids)}]";
+        return $$"""{"revision":{{context.Get<KvStore>().Reader.Revision.Value}},"batches":[{{string.Join(',', batches)}}]{{started}}}""";
+
+        // An ID has no control characters. A library's escapes could differ between two members' runtimes.
+        static string Quoted(string id) =>
+            $"\"{id.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    }
 }

@@ -24,7 +24,7 @@ internal static class EventBodies
     private static readonly string[] EventFields = [.. PlainFields, "messageId", "headers", "encoding", "expiresAfterMs"];
     private static readonly string[] SingleFields = [.. EventFields, .. PublishOptions.Fields];
     private static readonly string[] ListFields = ["events", .. PublishOptions.Fields];
-    private static readonly string[] BatchFields = [.. ListFields, "topic"];
+    public static readonly string[] BatchFields = [.. ListFields, "topic"];
 
     /// <summary>The events of a body, each with its data as it came.</summary>
     /// <exception cref="BadRequestException">There are no events in it, or a field has the wrong type.</exception>

@@ -14,6 +14,7 @@ internal sealed class StartCommand(IEnumerable<Operation> operations)
     private readonly Operation[] _operations = [.. operations.Select(WithTrace)];
     private readonly SortedList<int, (StartSaga Start, string? Topic)> _new = [];
     private EventDetail _detail;
+    private int _addedEvents;
 
     /// <summary>The starts whose sagas are not known to exist, with their positions.</summary>
     public IReadOnlyList<(int At, StartSaga Start)> NewStarts => [.. _new.Select(each => (each.Key, each.Value.Start))];
@@ -45,13 +46,14 @@ internal sealed class StartCommand(IEnumerable<Operation> operations)
             all.AddRange(own.Skip(1));
         }
 
+        _addedEvents = all.Count - _operations.Length;
         return CommandBytes.Of(now, [.. all]);
     }
 
     /// <summary>Removes the results of the events that were added.</summary>
     public Answer Trim(Answer answer)
     {
-        while (answer.Results.Count > _operations.Length)
+        for (var left = Math.Min(_addedEvents, answer.Results.Count); left > 0; left--)
         {
             answer.Results.RemoveAt(answer.Results.Count - 1);
         }

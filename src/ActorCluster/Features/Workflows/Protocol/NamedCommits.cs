@@ -11,6 +11,9 @@ internal static class NamedCommits
     private const string Prefix = WorkflowNames.Commit + ":";
     private const string Tag = WorkflowTags.CommitName;
 
+    public static bool IsCommit(Microsoft.DurableTask.Protobuf.ScheduleTaskAction? task) =>
+        task is not null && (task.Name == WorkflowNames.Commit || task.Name.StartsWith(Prefix, StringComparison.Ordinal));
+
     public static WorkflowEvent ToCore(WorkflowEvent action)
     {
         if (action is not { Kind: WorkflowEventKind.ActivityScheduled, Name: { } name }

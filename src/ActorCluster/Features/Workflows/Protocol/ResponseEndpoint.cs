@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Records;
@@ -15,7 +16,7 @@ namespace ActorCluster.Workflows.Protocol;
 /// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log
 /// entries, and an oversized result must reach the rules to fail its activity.
 /// </summary>
-internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions commits)
+internal sealed class ResponseEndpoint(WorkResponses responses, IStepCommits commits, AccessGate gate)
 {
     private const int MinMessageBytes = 64 << 20;
 
@@ -142,14 +143,38 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     private async Task<CompleteWork> ReadTurnAsync(string token, P.OrchestratorResponse wire, UnaryCall call)
     {
         var response = Read(token, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
+        var tasks = new Queue<P.ScheduleTaskAction>(wire.Actions.Select(action => action.ScheduleTask).Where(NamedCommits.IsCommit));
         List<WorkflowEvent> events = [];
         foreach (var item in response.Events)
         {
             var isCommit = item is { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit };
-            events.Add(isCommit ? await commits.PrepareAsync(item, call) : await commits.AuthorizeWaitAsync(item, call));
+            events.Add(isCommit ? await commits.PrepareAsync(item, tasks.Dequeue(), call) : await AuthorizeWaitAsync(item, call));
         }
 
         return response with { Events = events };
+    }
+
+    /// <summary>A wait for a state tells when its stream changes, so it needs the permission to read that. Other events pass.</summary>
+    private async ValueTask<WorkflowEvent> AuthorizeWaitAsync(WorkflowEvent action, UnaryCall call)
+    {
+        if (StateWaits.StreamOf(action) is not { } stream)
+        {
+            return action;
+        }
+
+        try
+        {
+            await gate.CheckAsync(call, caller =>
+            {
+                caller.Require(Core.Auth.KeyAccess.Read, NamedPermissions.Named($"+topics/{stream.Topic}"));
+                return default;
+            });
+            return action;
+        }
+        catch (AccessRefusedException refusal) when (refusal.Code == GrpcStatusCode.PermissionDenied)
+        {
+            return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
+        }
     }
 
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)

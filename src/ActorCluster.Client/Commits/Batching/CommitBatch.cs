@@ -7,10 +7,10 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client.Commits.Batching;
 
 /// <summary>
-/// The commands that have waited for one stream. In a round, the stream is loaded once, each command decides on the state that the one
-/// before left, and their events are appended together. Most batches have one round.
+/// The commits that have waited for one stream. In a round, the stream is loaded once, and each commit decides on the state that the one
+/// before left. The events of those that have no other part are appended together. Most batches have one round.
 /// </summary>
-internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string key)
+internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string key)
     where T : class
 {
     private const int MaxProposals = 256;
@@ -24,20 +24,20 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
     /// </summary>
     private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
 
-    private readonly List<Ticket<T>> _joined = [];
+    private readonly List<Ticket> _joined = [];
     private TimeSpan _deciding;
-    private Queue<Ticket<T>> _waiting = [];
+    private Queue<Ticket> _waiting = [];
 
     /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
-    public void Add(Ticket<T> ticket) => _joined.Add(ticket);
+    public void Add(Ticket ticket) => _joined.Add(ticket);
 
-    /// <summary>Hands every failure to the commands.</summary>
+    /// <summary>Hands every failure to the commits.</summary>
     /// <param name="pace">The stream's.</param>
-    /// <param name="hasNextBatch">Tells whether further commands wait.</param>
+    /// <param name="hasNextBatch">Tells whether further commits wait.</param>
     public async Task RunAsync(AppendPace pace, Func<bool> hasNextBatch)
     {
-        // A command that has lost before goes first, so it cannot lose again through the failure of a newer one.
-        _waiting = new(_joined.OrderByDescending(ticket => ticket.Number));
+        // A commit that has lost before goes first, so it cannot lose again through the failure of a newer one.
+        _waiting = new(_joined.OrderByDescending(ticket => ticket.Terms.Number));
         while (_waiting.Count > 0)
         {
             var began = calls.Clock.GetTimestamp();
@@ -47,7 +47,7 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
                 return;
             }
 
-            var decisions = _waiting.Peek().Number;
+            var decisions = _waiting.Peek().Terms.Number;
             var proposals = await DecideAsync(loaded).ConfigureAwait(false);
             if (proposals.Count == 0)
             {
@@ -69,13 +69,13 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
         }
     }
 
-    /// <summary>Several commands share their read, which also confirms the refusals of all.</summary>
-    private Basis<T>? FindUnread(ClusterCalls bound) =>
-        _joined is [{ Number: 1 } only] && UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew) is { } cached
-            ? new(bound, cached, Predecessor: null) { IsUnread = true }
+    /// <summary>Several commits share their read, which also confirms the refusals of all.</summary>
+    private Basis? FindUnread(ClusterCalls bound) =>
+        _joined is [{ IsRepeated: false } only] && UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew) is { } cached
+            ? new(bound, cached) { IsUnread = true }
             : null;
 
-    private async Task<Basis<T>?> TryLoadAsync(ClusterCalls bound)
+    private async Task<Basis?> TryLoadAsync(ClusterCalls bound)
     {
         using var abandoned = new SharedCancellation([.. _waiting.Select(ticket => ticket.Cancellation)]);
         try
@@ -83,11 +83,11 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
             abandoned.Token.ThrowIfCancellationRequested();
             var loader = new AggregateLoader<T>(bound, topic, key)
             {
-                Claim = _waiting.Max(ticket => ticket.Claim),
-                IsRepeated = _waiting.Peek().Number > 1,
+                Claim = _waiting.Max(ticket => ticket.Terms.Claim),
+                IsRepeated = _waiting.Any(ticket => ticket.IsRepeated),
             };
             var (stream, state) = await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
-            return new(bound, stream, Predecessor: null) { State = state };
+            return new(bound, stream) { State = state };
         }
         catch (Exception failure)
         {
@@ -100,11 +100,11 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
         }
     }
 
-    private async Task<List<Proposal>> DecideAsync(Basis<T> loaded)
+    private async Task<List<Proposal>> DecideAsync(Basis loaded)
     {
         List<Proposal> proposals = [];
         var began = calls.Clock.GetTimestamp();
-        var stream = loaded.Stream;
+        FoldedStream? stream = loaded.Stream;
         var state = loaded.State;
         var bytes = 0;
         while (stream is not null && _waiting.TryDequeue(out var ticket))
@@ -116,7 +116,7 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
             {
                 proposals.Add(proposal);
                 bytes += proposal.Request.CalculateSize();
-                stream = (FoldedStream<T>?)proposal.After;
+                stream = proposal.After;
             }
 
             if (proposals.Count == MaxProposals || bytes > MaxBytes || calls.Clock.GetElapsedTime(began) > MaxDeciding)
@@ -128,17 +128,18 @@ internal sealed class CommandBatch<T>(ClusterCalls calls, string topic, string k
         return proposals;
     }
 
-    private async Task<Proposal?> OfferAsync(Ticket<T> ticket, Basis<T> basis)
+    private async Task<Proposal?> OfferAsync(Ticket ticket, Basis basis)
     {
         var hasTime = _deciding < MaxDeciding;
-        if (!hasTime && ticket.Hold > TimeSpan.Zero)
+        if (!hasTime && ticket.Terms.Hold > TimeSpan.Zero)
         {
             ticket.Postpone();
             return null;
         }
 
         var began = calls.Clock.GetTimestamp();
-        var proposal = await ticket.OfferAsync(basis with { AwaitsDecision = hasTime }, MaxDeciding + ticket.Hold).ConfigureAwait(false);
+        var timeout = MaxDeciding + ticket.Terms.Hold;
+        var proposal = await ticket.OfferAsync(basis with { AwaitsDecision = hasTime }, timeout).ConfigureAwait(false);
         _deciding += calls.Clock.GetElapsedTime(began);
         return proposal;
     }
