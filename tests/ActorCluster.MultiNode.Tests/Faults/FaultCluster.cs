@@ -86,6 +86,7 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         var folder = Directory.CreateTempSubdirectory("actorcluster-faults-").FullName;
         var count = Founders + spares;
         var places = network is null ? OnLoopback(count) : [.. Enumerable.Range(0, count).Select(i => Place(i, network.AddressOf(i), Port, Port + 1, Port + 2))];
+        settings = network is null ? settings : $"actorcluster.insecure = on\n{settings}";
         var cluster = new FaultCluster(folder, network, places, Founders, prefix);
         foreach (var node in cluster.all) await File.WriteAllTextAsync(node.SettingsFile, Settings(cluster.Nodes.Contains(node) ? cluster.Nodes : [node], settings));
         return cluster;
@@ -149,7 +150,7 @@ internal sealed partial class FaultCluster : IAsyncDisposable
     private static string Settings(IEnumerable<FaultNode> named, string settings)
     {
         var lines = named.Select(node => $$"""{{node.Name}} { client = "{{node.Client}}", http = "{{node.Http}}", remoting = "{{node.Remoting}}" }""");
-        return $"actorcluster.members {{\n{string.Join('\n', lines)}\n}}\nactorcluster.insecure = on\n{settings}";
+        return $"actorcluster.members {{\n{string.Join('\n', lines)}\n}}\n{settings}";
     }
 
     private static RunningNode[] OnLoopback(int count)

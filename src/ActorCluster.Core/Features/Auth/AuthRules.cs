@@ -59,7 +59,7 @@ internal static class AuthRules
             AddUser(var user, var hash) => WithUser(user, new AuthUser(hash, next.Revision, AuthUser.NoRoles)),
             DeleteUser(var user) => next with { Users = users.Remove(user) },
             ChangePassword(var user, _) when users[user].PasswordHash.IsEmpty => next,
-            ChangePassword(var user, var hash) => WithUser(user, users[user] with { PasswordHash = hash, Stamp = next.Revision }),
+            ChangePassword(var user, var hash) => WithUser(user, new AuthUser(hash, next.Revision, users[user].Roles)),
             GrantRole(var user, var role) when users[user].Roles.Contains(role) => state,
             GrantRole(var user, var role) => WithUser(user, users[user] with { Roles = users[user].Roles.Add(role) }),
             RevokeRole(var user, var role) => WithUser(user, Without(users[user], role)),

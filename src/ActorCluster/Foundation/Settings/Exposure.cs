@@ -34,7 +34,7 @@ internal static class Exposure
     /// <exception cref="SettingsException">The node lacks the certificate that it needs for its peers.</exception>
     public static void RequireProtection(NodeSettings settings)
     {
-        const string OtherWay = "Or accept the risk with actorcluster.insecure = on";
+        const string OtherWay = "Or do without TLS and authentication, with actorcluster.insecure = on";
         if (settings is { IsInsecure: false, Tls: { Peers: null, Folder: { } folder } })
         {
             var rule = $"{folder.FolderOf(settings.Name)} is missing, so tls.peers is off. 'actorcluster init --config FILE' makes it "
@@ -44,7 +44,7 @@ internal static class Exposure
 
         if (settings is { MustBeSecure: true, Tls.Peers: null })
         {
-            const string Rule = "other machines can reach this node, and could join it without authentication. Name your certificates "
+            const string Rule = "other machines can reach this node, and could join its cluster. Name your certificates "
                 + $"here, or set actorcluster.tls.folder, which 'actorcluster init' or 'actorcluster certificates' then fills. {OtherWay}";
             throw new SettingsException([new SettingsError("actorcluster.tls.peers", null, Rule)]);
         }

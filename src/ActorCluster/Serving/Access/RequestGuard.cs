@@ -161,6 +161,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
                 break;
         }
 
+        Caller.RequestUser.Value = context.Features.Get<Caller>()?.Owner;
         await AnswerAsync(context, method, target);
     }
 

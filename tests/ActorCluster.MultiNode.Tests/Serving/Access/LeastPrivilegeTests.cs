@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Sagas;
@@ -35,6 +36,17 @@ public sealed class LeastPrivilegeTests : IDisposable
         }
 
         Assert.Null(await ErrorOfAsync("open", "b"));
+
+        await alice.CommitAsync(new AtomicCommit().StartSaga("plain", new { tenant = "b" }, id: "committed"));
+        Assert.Contains("needs write permission for 'b/plan'", (await alice.Sagas.WaitForEndAsync("committed")).Error);
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Add("token", node.Node.TokenOf("alice"));
+        var start = new { id = "raw", definition = "plain", input = """{"tenant":"b"}"""u8.ToArray() };
+        var command = new { operations = new[] { new { startSaga = start } } };
+        using var response = await http.PostAsJsonAsync($"http://{node.Http}/v1/commands", command);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        Assert.Contains("needs write permission for 'b/plan'", (await alice.Sagas.WaitForEndAsync("raw")).Error);
 
         async Task<string?> ErrorOfAsync(string definition, string tenant) =>
             (await alice.Sagas.WaitForEndAsync(await alice.Sagas.StartAsync(definition, new { tenant }))).Error;
