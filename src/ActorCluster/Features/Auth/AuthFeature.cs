@@ -37,7 +37,7 @@ internal sealed class AuthFeature : ServedFeature
     public override string? Unreadiness(LocalNode node) =>
         node.Settings is { MustBeSecure: true, Auth.Oidc: null } && node.Default.Users.AreConfirmed
         && !node.Default.View.Auth.Stored.IsEnabled
-            ? "other machines can reach this node, so it asks for logins, but authentication is off. Turn it on with "
+            ? "this node must be secure, so it asks for logins, but authentication is off. Turn it on with "
                 + "'actorcluster auth init --data DIRECTORY' on one member's machine, or keep it off with actorcluster.insecure = on"
             : null;
 

@@ -68,7 +68,7 @@ internal sealed class AuthService(
         if (settings.RequiresLogins)
         {
             throw new GrpcException(GrpcStatusCode.FailedPrecondition, settings.MustBeSecure
-                ? "other machines can reach this node: restart the nodes with actorcluster.insecure = on first"
+                ? "this node must be secure: restart the nodes with actorcluster.insecure = on first"
                 : "single sign-on requires logins: restart the nodes without actorcluster.auth.oidc first");
         }
 

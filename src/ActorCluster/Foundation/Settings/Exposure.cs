@@ -17,7 +17,8 @@ internal static class Exposure
             ? !IPAddress.IsLoopback(host)
             : !AddressesOf(settings.Self).All(address => IsLoopback(address.Host));
 
-        public bool MustBeSecure => settings.IsReachable && !settings.IsInsecure;
+        /// <summary>Settings with <c>tls.folder</c> behave on the loopback as they will elsewhere, so they can be tried there.</summary>
+        public bool MustBeSecure => (settings.IsReachable || settings.Tls.Folder is not null) && !settings.IsInsecure;
 
         /// <summary>Whether the node asks for logins even if the cluster's log has authentication off.</summary>
         public bool RequiresLogins => settings.MustBeSecure || settings.Auth.Oidc is not null;
