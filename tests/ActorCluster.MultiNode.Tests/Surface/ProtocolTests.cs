@@ -1,6 +1,7 @@
 using System.Net;
 using System.Reflection;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -27,6 +28,7 @@ public sealed class ProtocolTests(SteadyCluster shared)
         SurfaceRecord.Check("protocols.txt", typeof(ClusterNode).Assembly.GetTypes()
             .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null))
             .OfType<FileDescriptor>()
+            .Append(CommitsReflection.Descriptor)
             .SelectMany(file => file.MessageTypes.SelectMany(LinesOf).Concat(file.EnumTypes.SelectMany(LinesOf))));
 
     [Fact]

@@ -73,7 +73,12 @@ internal sealed class CommitKind() : CompositeKind(LogKind.Commit), IOperationSe
             }
 
             var item = parts[place].Decode(fields.Bytes(), isStrict: true, out var unknown);
-            (items[place] ??= []).Add(unknown is null ? item : throw new FormatException(unknown));
+            if (unknown is not null)
+            {
+                throw new FormatException(unknown);
+            }
+
+            (items[place] ??= []).Add(item);
         }
 
         return items;
