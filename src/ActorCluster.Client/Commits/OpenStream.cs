@@ -110,6 +110,14 @@ internal abstract class OpenStream(string topic, string key, Basis basis, Ticket
         return result;
     }
 
+    /// <summary>Whether the commit's events directly follow the loaded state. Those of a repeat may be part of that state.</summary>
+    public async Task<bool> IsFollowedByOwnEventsAsync(CancellationToken cancellation)
+    {
+        var path = $"{StreamPages.PathOf(topic, key)}&from={Loaded.Version + 1}&max={_added.Length}";
+        var later = await new StreamPages(Calls).ReadAsync(path, level: null, cancellation).ConfigureAwait(false);
+        return later.Events.Select(each => each.MessageId ?? "").SequenceEqual(_added.Select(each => each.MessageId));
+    }
+
     /// <param name="added">All that the commit appends to the stream.</param>
     /// <param name="after">The state after them, if others can build on it.</param>
     public virtual void NoteDecided(P.NewEvent[] added, FoldedStream? after)

@@ -18,6 +18,7 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     : CommitRunner(calls, calls.Clock, cancellation)
 {
     private readonly ClusterCalls _calls = calls;
+    private HashSet<(string Topic, string Key)>? _repeated;
     private bool _wasOneUpdate;
     private TimeSpan _hold;
     private TimeSpan _claim;
@@ -27,7 +28,7 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
 
     public TResult Result { get; private set; } = default!;
 
-    /// <summary>Whether the stream had the application's message IDs already, so that nothing was appended.</summary>
+    /// <summary>Whether the topics had the application's message IDs already, so that nothing was appended.</summary>
     public bool IsRepeat { get; private set; }
 
     protected override string Name => OfStore is null ? "the function of a commit" : $"a decision on {OfStore.Name}";
@@ -37,7 +38,8 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     protected override Task<DecisionAttempt> DecideAsync()
     {
         var commit = NewCommit(() => EventHeaders.Of(_calls).Collect());
-        return commit.Transaction!.OutcomeOfAsync(OfStore is null ? commit.FillInFunctionAsync(FillAsync) : commit.FillAsync(FillAsync));
+        commit.Transaction!.Repeated = _repeated;
+        return commit.Transaction.OutcomeOfAsync(OfStore is null ? commit.FillInFunctionAsync(FillAsync) : commit.FillAsync(FillAsync));
 
         async Task FillAsync(AtomicCommit filled) => Result = await fill(filled).ConfigureAwait(false);
     }
@@ -52,23 +54,26 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
         }
 
         draft.RequireChecked(_calls);
-        if (draft.Count == draft.StreamCount)
+        if (draft.Count == draft.StreamCount || _repeated is not null)
         {
             return await transaction.Loads.ConfirmAsync(DecisionAttempt.Done).ConfigureAwait(false);
         }
 
-        if (transaction.OnlyStream is { } stream)
-        {
-            return await AppendAsync(stream, draft).ConfigureAwait(false);
-        }
-
-        return await transaction.Loads.LeaveBatchAsync().ConfigureAwait(false)
-            ?? await OutcomeOfAsync(CommitCall.SendAsync(_calls, draft, Cancellation), draft, _calls.Values).ConfigureAwait(false);
+        var attempt = transaction.OnlyStream is { } stream
+            ? await AppendAsync(stream, draft).ConfigureAwait(false)
+            : await transaction.Loads.LeaveBatchAsync().ConfigureAwait(false)
+                ?? await OutcomeOfAsync(CommitAsync(draft), draft, _calls.Values).ConfigureAwait(false);
+        return IsRepeat && OfStore is null ? await CheckRepeatAsync(transaction).ConfigureAwait(false) : attempt;
     }
 
     /// <summary>A commit of one stream joins the next batch, which has paused already. If it was late, that batch waits for it.</summary>
     protected override Task<bool> WaitAfterLossAsync(DecisionAttempt lost)
     {
+        if (_repeated is not null)
+        {
+            return Task.FromResult(true);
+        }
+
         var stream = Commits[0].Transaction!.OnlyStream;
         _wasOneUpdate = stream is not null;
         if (stream is null)
@@ -80,6 +85,31 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
         _hold = stream.Lateness is { } took ? DecisionRules.HoldFor(took) : _hold;
         _claim = DecisionRules.ClaimAfter(Number, stream.Age);
         return Task.FromResult(true);
+    }
+
+    /// <summary>
+    /// If the loaded states had the repeated events already, the function has seen them applied twice. It then runs once more for its
+    /// result, on the stored states, and nothing is sent.
+    /// </summary>
+    private async Task<DecisionAttempt> CheckRepeatAsync(Transaction transaction)
+    {
+        var changed = transaction.Loads.Streams.Where(stream => stream.IsChanged).ToList();
+        foreach (var stream in changed)
+        {
+            if (!await stream.IsFollowedByOwnEventsAsync(Cancellation).ConfigureAwait(false))
+            {
+                _repeated = [.. changed.Select(each => (each.Topic, each.Key))];
+                return DecisionAttempt.Outdated($"key '{stream.Key}' of topic '{stream.Topic}' had the commit's events already");
+            }
+        }
+
+        return DecisionAttempt.Done;
+    }
+
+    private async Task CommitAsync(CommitDraft draft)
+    {
+        var result = await CommitCall.SendAsync(_calls, draft, Cancellation).ConfigureAwait(false);
+        IsRepeat = draft.HasOwnMessageIds && (result.IsRepeat || result.Batches.Any(batch => batch.Duplicates > 0));
     }
 
     private async Task<DecisionAttempt> AppendAsync(OpenStream stream, CommitDraft draft)

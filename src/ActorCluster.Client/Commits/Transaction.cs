@@ -33,6 +33,11 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
     /// <summary>Whether the message IDs of decided events stay as they are. A handler's and a workflow's are derived later.</summary>
     public bool KeepsMessageIds { get; init; }
 
+    /// <summary>
+    /// Null unless an earlier run was a repeat by its message IDs: the streams that have its events. No decision adds events then.
+    /// </summary>
+    public HashSet<(string Topic, string Key)>? Repeated { get; set; }
+
     /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
     public Type? UpdatedWithoutRequestId { get; private set; }
 
@@ -210,13 +215,14 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
     private async Task<Decided<T>?> DecideAsync<T>(OpenStream<T> stream, Update<T> update, IReadOnlyList<NewEvent> earlier)
         where T : class
     {
-        if (update.Decide is null || (update.RequestId is { } id && IsRepeat(stream, id)))
+        var isRepeat = Repeated?.Contains((update.Topic, update.Key)) == true || (update.RequestId is { } id && IsRepeat(stream, id));
+        if (update.Decide is null || isRepeat)
         {
             return null;
         }
 
         var objects = await CallAsync(update.Decide, await StateOfAsync(stream, earlier).ConfigureAwait(false)).ConfigureAwait(false);
-        if (objects.Length == 0)
+        if (objects.Length == 0 || Repeated is not null)
         {
             return null;
         }
