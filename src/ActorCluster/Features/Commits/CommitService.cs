@@ -105,13 +105,16 @@ internal sealed class CommitService(
         var place = Array.FindIndex(CommitParts.All, part => part.Field.FieldNumber == CommitRequest.StartFieldNumber);
         Array.ForEach(CommitParts.All[place..], part => part.Field.Accessor.Clear(before));
         Array.ForEach(CommitParts.All[..(place + 1)], part => part.Field.Accessor.Clear(after));
-        return [.. Encode(before), .. commit.Start.Select(OperationOf), .. after.CalculateSize() == 0 ? [] : Encode(after)];
+
+        // A start looks for a saga.started of the application's own among the command's publishes, and not inside a message.
+        var announces = after.Publish.Any(batch => batch.Events.Any(each => each.Type == SagaCommands.StartedType));
+        return [.. Encode(before), .. commit.Start.Select(OperationOf), .. after.CalculateSize() == 0 ? [] : Encode(after, announces)];
     }
 
-    private Operation[] Encode(CommitRequest commit)
+    private Operation[] Encode(CommitRequest commit, bool isSplit = false)
     {
         var message = commit.ToByteArray();
-        var earlier = formats.IsLatestInUse ? null : EarlierCommitKinds.OperationsOf(CommitKind.Instance.Read(message));
+        var earlier = formats.IsLatestInUse && !isSplit ? null : EarlierCommitKinds.OperationsOf(CommitKind.Instance.Read(message));
         return earlier ?? [WireOperations.Of(LogKind.Commit, message)];
     }
 

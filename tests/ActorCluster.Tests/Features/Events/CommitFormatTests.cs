@@ -17,7 +17,7 @@ public sealed class CommitFormatTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(_saga, """{"name": "wait", "steps": [{"name": "w", "signal": "go"}]}""");
+        await File.WriteAllTextAsync(_saga, """{"name": "wait", "topic": "sagas", "steps": [{"name": "w", "signal": "go"}]}""");
         _node = new() { MoreSettings = $"sagas.definitions = [{JsonSerializer.Serialize(_saga)}]" };
         await _node.InitializeAsync();
     }
@@ -82,6 +82,32 @@ public sealed class CommitFormatTests : IAsyncLifetime
         Assert.NotNull(await cluster.Keys.GetAsync("new"));
         await _node.CallAsync(200, "GET /v1/sagas/s");
         await _node.CallAsync(200, "GET /v1/workflows/c");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_commit_that_announces_its_saga_itself_gets_no_second_event(bool isAgreed)
+    {
+        await (isAgreed ? AgreeAsync() : Task.CompletedTask);
+
+        await _node.Client.CommitAsync(new AtomicCommit().StartSaga("wait", id: "s").Publish("sagas", NewEvent.Of("saga.started", "s", 1)));
+
+        Assert.Equal(1, await _node.Client.Topics.ReadAsync("sagas").CountAsync());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Each_condition_of_a_message_counts(int falseOne)
+    {
+        await AgreeAsync();
+        await _node.Client.Keys.PutAsync($"key{falseOne}", "1");
+        var commit = new AtomicCommit().IfMissing("key0").IfMissing("key1").Put("written", "1");
+
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(() => _node.Client.CommitAsync(commit));
+
+        Assert.Equal(ErrorCodes.Conflict, failure.Code);
     }
 
     private async Task<T> InReplicaAsync<T>(string space, Func<Replica, Task<T>> read)
