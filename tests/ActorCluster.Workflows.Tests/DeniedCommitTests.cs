@@ -107,6 +107,24 @@ public sealed class DeniedCommitTests
         await service.StopAsync();
     }
 
+    [Fact]
+    public async Task A_user_who_may_only_read_a_workflow_neither_starts_signals_nor_cancels_it_in_a_commit()
+    {
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");
+        await using var listener = await ClientListener.StartAsync(cluster.Nodes[0]);
+        var address = $"{cluster.Nodes[0].Settings.Self.Client}";
+        await AddUsersAsync(address);
+        using var root = new ActorClusterClient(new ActorClusterClientOptions { Endpoints = address, User = "root", Password = "pw" });
+        using var shop = new ActorClusterClient(new ActorClusterClientOptions { Endpoints = address, User = "shop", Password = "pw" });
+        await root.CommitAsync(new AtomicCommit().StartWorkflow("flow", id: "a"));
+        await root.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.Read, "+workflows/"));
+        AtomicCommit[] commits =
+            [new AtomicCommit().StartWorkflow("flow"), new AtomicCommit().RaiseEvent("a", "go"), new AtomicCommit().CancelWorkflow("a")];
+
+        await Assert.AllAsync(commits, async commit => Assert.Equal(
+            ErrorCodes.PermissionDenied, (await Assert.ThrowsAsync<ActorClusterException>(() => shop.CommitAsync(commit))).Code));
+    }
+
     private static async Task AddUsersAsync(string address)
     {
         using var open = new ActorClusterClient(address);

@@ -131,6 +131,32 @@ public sealed class StepCommitTests(WorkflowHost host)
         Assert.Equal(new Receipt(Number: 1), (await EndAsync(id)).ReadOutputAs<Receipt>());
     }
 
+    [Theory]
+    [InlineData("forget")]
+    [InlineData("start")]
+    public async Task A_step_neither_forgets_a_stream_nor_starts_a_saga(string part)
+    {
+        await host.Cluster.Streams.Of<Shelf>().UpdateAsync(_key, _ => [new Filled(1)]);
+        var commit = part == "forget" ? new AtomicCommit().Forget<Shelf>(_key) : new AtomicCommit().StartSaga("any", id: _key);
+
+        var id = await host.StartAsync(context => CodeOfAsync(context, commit));
+
+        Assert.Equal(ErrorCodes.Invalid, (await EndAsync(id)).ReadOutputAs<string>());
+        Assert.NotNull((await host.Cluster.Streams.Of<Shelf>().LoadAsync(_key)).State);
+    }
+
+    [Fact]
+    public async Task A_step_changes_as_many_streams_as_a_request()
+    {
+        var keys = Enumerable.Range(0, 1000).Select(number => $"{_key}-{number}").ToList();
+
+        var id = await host.StartAsync(context => context.CommitAsync("fill", async commit =>
+            (await commit.UpdateManyAsync<Shelf>(keys, (_, _) => [new Filled(1)])).Sum(shelf => shelf!.Left)));
+
+        Assert.Equal(keys.Count, (await EndAsync(id)).ReadOutputAs<int>());
+        Assert.Equal(1, (await host.Cluster.Streams.Of<Shelf>().LoadAsync(keys[^1])).Version);
+    }
+
     private static Task<bool> CompensateAsync(TaskOrchestrationContext context) => context.WithCompensationAsync(undo =>
     {
         undo.Add("undo", () => context.CallActivityAsync("step", "undo"));

@@ -85,10 +85,56 @@ public sealed class OneEngineTests : ProductHost
         Assert.Equal((await invoices.LoadAsync("second")).State, second.State);
     }
 
+    [Fact]
+    public async Task Many_streams_decide_again_if_one_without_events_has_changed()
+    {
+        var runs = 0;
+
+        var states = await Cluster.CommitAsync(async commit =>
+        {
+            var decided = await commit.UpdateManyAsync<Product>(Keys(2), (key, _) => key == "p0" ? [new Stocked(1)] : []);
+            await (++runs == 1 ? AddElsewhereAsync(("p1", 5)) : Task.CompletedTask);
+            return decided;
+        });
+
+        Assert.Equal([1, 5], states.Select(product => product?.Left));
+    }
+
+    [Fact]
+    public async Task A_delayed_event_of_the_commit_is_no_part_of_a_state()
+    {
+        var later = new EventBatch("products", [NewEvent.For("cup", new Stocked(5))]) { Delay = TimeSpan.FromDays(1), IsUnchecked = true };
+
+        var state = await Cluster.CommitAsync(commit => commit.Publish(later).UpdateAsync("cup", Product.Add(1)));
+
+        Assert.Equal((1, 1), (state!.Left, await LeftAsync("cup")));
+    }
+
+    [Fact]
+    public async Task A_handler_gets_no_state_that_would_depend_on_a_message_ID_that_is_derived_later()
+    {
+        Exception? failure = null;
+        Script = async wish => failure = await Record.ExceptionAsync(() => wish.Commit.UpdateAsync<Letter>("handled", _ => [new Sent()]));
+
+        var requested = await Cluster.CommitAsync(commit => commit.UpdateAsync<Letter>("requested", _ => [new Sent()]));
+        await WishAsync();
+
+        Assert.Equal((await Cluster.Streams.Of<Letter>().LoadAsync("requested")).State, requested);
+        Assert.Contains("message ID", failure?.Message);
+    }
+
     private static IEnumerable<string> Keys(int count) => Enumerable.Range(0, count).Select(number => $"p{number}");
 
     [Topic("invoices")]
     private sealed record Issued;
+
+    [Topic("letters")]
+    private sealed record Sent;
+
+    private sealed record Letter(string? Reference)
+    {
+        public static Letter Create(Sent sent, StreamEvent stored) => new(stored.MessageId);
+    }
 
     private sealed record Invoice(long Number, DateTimeOffset At)
     {
