@@ -82,6 +82,17 @@ public sealed class StepCommitTests(WorkflowHost host)
     }
 
     [Fact]
+    public async Task A_start_with_an_empty_ID_is_invalid_as_it_is_in_a_request()
+    {
+        var commit = new AtomicCommit().StartWorkflow("unserved", id: "");
+
+        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => host.Cluster.CommitAsync(commit));
+        var id = await host.StartAsync(context => CodeOfAsync(context, commit));
+
+        Assert.Equal((ErrorCodes.Invalid, ErrorCodes.Invalid), (refusal.Code, (await EndAsync(id)).ReadOutputAs<string>()));
+    }
+
+    [Fact]
     public async Task A_step_signals_and_cancels_its_own_instance()
     {
         var id = await host.StartAsync(context => context.WithCompensationAsync(async undo =>

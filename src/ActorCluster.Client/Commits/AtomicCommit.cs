@@ -269,6 +269,7 @@ public sealed partial class AtomicCommit
         ArgumentNullException.ThrowIfNull(name);
         id ??= draft.NewRandomId();
         draft.StartsWorkflows = true;
+        draft.HasEmptyWorkflowId |= id == "";
         var captured = input is null ? null : new CapturedValue(input);
         draft.Add((request, values) =>
         {

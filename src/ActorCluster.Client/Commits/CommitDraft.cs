@@ -42,6 +42,9 @@ internal sealed class CommitDraft
 
     public bool StartsWorkflows { get; set; }
 
+    /// <summary>Whether the application has given a start the empty ID. In a step's message, that would ask for a derived one.</summary>
+    public bool HasEmptyWorkflowId { get; set; }
+
     public bool IsClosed => _whyClosed is not null;
 
     /// <summary>The cluster compares such a commit with earlier ones by its message IDs, so none of them may be derived.</summary>

@@ -79,6 +79,11 @@ internal static class CommitSteps
     /// <exception cref="RpcException">The cluster cannot be asked now.</exception>
     public static async Task<string?> ProblemOfAsync(CommitDraft draft, ClusterCalls calls, CancellationToken cancellation)
     {
+        if (draft.HasEmptyWorkflowId)
+        {
+            return "the ID of a workflow to start is empty: pass null for a derived one";
+        }
+
         try
         {
             draft.RequireChecked(calls);
