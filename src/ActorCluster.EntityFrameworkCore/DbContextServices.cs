@@ -19,6 +19,7 @@ using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -71,6 +72,7 @@ public static class DbContextServices
         services.GuardContext<TContext>();
         services.ReapTransactions<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
+            DatabaseOf<TContext>(provider),
             new(() => ClusterOf(provider).Api.Topics, TimeOf(provider), LogOf(provider)),
             new(() => ClusterOf(provider).Api, age, TimeOf(provider)),
             () => new SpaceRule(ClusterOf(provider), null).Own));
@@ -332,6 +334,14 @@ public static class DbContextServices
             return;
         }
 
+        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
+            new DatabaseAncestry(DatabaseOf<TContext>(host), () => HostCluster.In(host)?.Client, LogOf(host))
+            {
+                Adopted = host.GetService<IConfiguration>()?[DatabaseAncestry.Setting],
+                HasKnownPositionAsync = cancellation =>
+                    host.GetKeyedService<ProjectionSet>(typeof(TContext))?.HasKnownPositionAsync(cancellation) ?? Task.FromResult(true),
+            });
+        services.AddSingleton<IClusterMemory>(AncestryOf<TContext>);
         services.AddSingleton<IHostedService>(host => new ProviderWarning(DatabaseOf<TContext>(host), LogOf(host)));
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
             new TenantGuard(new(() => HostCluster.In(host)?.Client, TimeOf(host), LogOf(host))));
@@ -376,7 +386,13 @@ public static class DbContextServices
     }
 
     private static Database DatabaseOf<TContext>(IServiceProvider provider) =>
-        new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext));
+        new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext))
+        {
+            RequireOwnClusterAsync = cancellation => AncestryOf<TContext>(provider).RequireAsync(cancellation),
+        };
+
+    private static DatabaseAncestry AncestryOf<TContext>(IServiceProvider provider) =>
+        provider.GetRequiredKeyedService<DatabaseAncestry>(typeof(TContext));
 
     private static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>
         provider.GetRequiredKeyedService<RelayedDatabase>(typeof(TContext));

@@ -178,6 +178,7 @@ public sealed class DbProjections<TContext>
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
         using var scope = Enter(name, out var table);
+        await table.Database.RequireOwnClusterAsync(cancellationToken).ConfigureAwait(false);
         await table.RequireEventsAsync(from, cancellationToken).ConfigureAwait(false);
         await move(table).ConfigureAwait(false);
         await WakeSpaceAsync(Find(name), cancellationToken).ConfigureAwait(false);

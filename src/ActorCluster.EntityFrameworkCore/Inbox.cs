@@ -16,12 +16,14 @@ public sealed class Inbox<TContext>
     /// <summary>An insert can lose once to another group, and then once to another delivery of the same group.</summary>
     private const int MaxConflicts = 2;
 
+    private readonly Database _database;
     private readonly InboxTable _table;
     private readonly MessageRecords _messages;
     private readonly Func<string> _ownSpace;
 
-    internal Inbox(InboxTable table, MessageRecords messages, Func<string> ownSpace)
+    internal Inbox(Database database, InboxTable table, MessageRecords messages, Func<string> ownSpace)
     {
+        _database = database;
         _table = table;
         _messages = messages;
         _ownSpace = ownSpace;
@@ -108,6 +110,7 @@ public sealed class Inbox<TContext>
             throw new InvalidOperationException("the context has unsaved changes or a transaction: make all changes in the callback");
         }
 
+        await _database.RequireOwnClusterAsync(cancellation).ConfigureAwait(false);
         for (var conflicts = 0; await _table.GetMissingRowsAsync(db, received, cancellation).ConfigureAwait(false) is [_, ..] rows;)
         {
             var isRecorded = false;

@@ -76,7 +76,7 @@ public sealed class EarlierTenantTests(SharedNode node) : DatabaseTest(node)
         await SaveAsync(shop, Placed(1));
         await Cluster.Spaces.DeleteAsync(_space);
 
-        await Cluster.Spaces.RestoreAsync(_space, isOwn ? own : ofFirstTenant);
+        await Cluster.Spaces.RestoreAsync(_space, isOwn ? own : ofFirstTenant, new() { Paused = false });
         using (SpaceScope.Begin(work))
         {
             await SaveAsync(shop, Placed(2));

@@ -158,7 +158,7 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         await app.WaitAsync();
         await StopAllAsync();
 
-        await Cluster.Spaces.RestoreAsync(members.Space, new MemoryStream(backup.ToArray()), new() { Replace = true });
+        await Cluster.Spaces.RestoreAsync(members.Space, new MemoryStream(backup.ToArray()), new() { Replace = true, Paused = false });
         for (var count = 0; count < newEvents; count++)
         {
             await members.AppendAsync("1", new Paid(1));

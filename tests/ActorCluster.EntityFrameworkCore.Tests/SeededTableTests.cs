@@ -118,7 +118,7 @@ public sealed class SeededTableTests(SharedNode node) : DatabaseTest(node)
 
     private Task RestoreAsync() => _backup is null
         ? BackUpAsync()
-        : Cluster.Spaces.RestoreAsync(_members.Space, new MemoryStream(_backup), new() { Replace = true });
+        : Cluster.Spaces.RestoreAsync(_members.Space, new MemoryStream(_backup), new() { Replace = true, Paused = false });
 
     private async Task<(Dictionary<string, IMember> Folds, List<string> Unloadable)> FoldAllAsync()
     {

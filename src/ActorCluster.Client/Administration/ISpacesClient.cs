@@ -44,13 +44,11 @@ public interface ISpacesClient
     /// </summary>
     /// <param name="name">The space.</param>
     /// <param name="dryRun">Only find out what may be lost.</param>
-    /// <param name="bumpRevision">See <see cref="SpaceRestoreOptions.BumpRevision"/>.</param>
     /// <param name="goneNodes">See <see cref="SpaceRestoreOptions.GoneNodes"/>.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <exception cref="ActorClusterException">The space has a majority, may have one that is cut off, or has no survivor.</exception>
     Task<SpaceRebuild> RebuildAsync(
-        string name, bool dryRun = false, long bumpRevision = 0, IReadOnlyList<string>? goneNodes = null,
-        CancellationToken cancellationToken = default) =>
+        string name, bool dryRun = false, IReadOnlyList<string>? goneNodes = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RebuildAsync)}");
 
     /// <summary>

@@ -9,10 +9,7 @@ public sealed class SpaceRestoreOptions
     /// <summary>Whether a space of this name may exist. It keeps its permissions, and its nodes put its data aside.</summary>
     public bool Replace { get; init; }
 
-    /// <summary>
-    /// Whether the space begins paused; see <see cref="ISpacesClient.PauseAsync"/>. With null, a copy is paused if this cluster has a space
-    /// of its original name, and a replaced space keeps its pause.
-    /// </summary>
+    /// <summary>Whether the space begins paused, which it does with null; see <see cref="ISpacesClient.PauseAsync"/>.</summary>
     public bool? Paused { get; init; }
 
     /// <summary>3 or 5; null: as in the replaced space, or else 3.</summary>
@@ -23,9 +20,6 @@ public sealed class SpaceRestoreOptions
 
     /// <summary>Null: as in the replaced space, else none.</summary>
     public SpaceRateLimit? RateLimit { get; init; }
-
-    /// <summary>Is added to the revision of the keys, so that no revision is used twice. Above 0, their history is compacted.</summary>
-    public long BumpRevision { get; init; }
 
     /// <summary>
     /// States that these members are stopped, and not merely cut off. If most nodes of the old space do not respond, they could still

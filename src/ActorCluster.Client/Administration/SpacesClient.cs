@@ -49,10 +49,9 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     {
         ArgumentNullException.ThrowIfNull(backup);
         options ??= new();
-        var path = $"{PathOf(name)}/restore?replace={options.Replace}&bumpRevision={options.BumpRevision}"
+        var path = $"{PathOf(name)}/restore?replace={options.Replace}&paused={options.Paused ?? true}"
             + (options.FromSpace is { } source ? $"&fromSpace={Uri.EscapeDataString(source)}" : "")
             + (options.ExtractOf is { } original ? $"&extractOf={Uri.EscapeDataString(original)}" : "")
-            + (options.Paused is { } paused ? $"&paused={paused}" : "")
             + GoneParameter(options.GoneNodes)
             + (options.Replicas is { } replicas ? $"&replicas={replicas}" : "")
             + (options.RateLimit?.WritesPerSecond is { } writes ? $"&writesPerSecond={writes}" : "")
@@ -64,10 +63,9 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     }
 
     public async Task<SpaceRebuild> RebuildAsync(
-        string name, bool dryRun = false, long bumpRevision = 0, IReadOnlyList<string>? goneNodes = null,
-        CancellationToken cancellationToken = default)
+        string name, bool dryRun = false, IReadOnlyList<string>? goneNodes = null, CancellationToken cancellationToken = default)
     {
-        var path = $"{PathOf(name)}/rebuild?dryRun={dryRun}&bumpRevision={bumpRevision}{GoneParameter(goneNodes)}";
+        var path = $"{PathOf(name)}/rebuild?dryRun={dryRun}{GoneParameter(goneNodes)}";
         var request = new ApiRequest(HttpMethod.Post, path);
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false)).Read<SpaceRebuild>();
     }

@@ -14,6 +14,9 @@ internal sealed record ErasuresReply(long LastErasure, IReadOnlyList<ErasedStrea
     /// <summary>Whether the nodes take the parameter <c>after</c>, and list new erasures in their order.</summary>
     public bool HasFeed { get; init; }
 
+    /// <summary>Whether the space is paused. A page of the feed does not say.</summary>
+    public bool IsPaused { get; init; }
+
     /// <summary>With <c>after</c>: whether that was an erasure in the feed, so that no later one can be missing.</summary>
     public bool IsContinuation { get; init; }
 }

@@ -135,7 +135,9 @@ internal sealed record InstanceReport(
 /// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
 /// <param name="Versions">The offers of the service's other running instances that have the same user.</param>
 /// <param name="Format">The latest format of reports that the node takes. A service of release 0.11 waits for it.</param>
-internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null, int Format = 0);
+/// <param name="IsPaused">Whether the instance's own space is paused.</param>
+internal sealed record InstanceAccepted(
+    string[] Tables, string[] Expired, TableVersion[]? Versions = null, int Format = 0, bool IsPaused = false);
 
 /// <summary>An instance as a node knows it.</summary>
 /// <param name="Id">Its machine's name, and a random suffix for each start.</param>

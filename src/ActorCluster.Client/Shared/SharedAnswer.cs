@@ -15,11 +15,18 @@ public enum SharedLevel
     All,
 }
 
-/// <summary>What a read or a write of shared data asks for. A <see cref="SharedLevel"/> alone stands for itself.</summary>
+/// <summary>
+/// What a read or a write of shared data asks for. A <see cref="SharedLevel"/> alone stands for itself. With the default value, a read asks
+/// one node, and a write waits for a majority or throws an <see cref="OutcomeUnknownException"/>.
+/// </summary>
 /// <param name="Level">How many nodes.</param>
 /// <param name="Within">How long the node that is asked waits for the others, at least a millisecond; null: as its settings say, usually 5 s.</param>
 public readonly record struct SharedDemand(SharedLevel Level, TimeSpan? Within = null)
 {
+    private readonly bool _isGiven = true;
+
+    internal bool IsDefault => !_isGiven && Level == SharedLevel.One;
+
     /// <summary>The level, within the usual time.</summary>
     public static implicit operator SharedDemand(SharedLevel level) => new(level);
 

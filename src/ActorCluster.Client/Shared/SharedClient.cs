@@ -52,8 +52,11 @@ internal sealed class SharedClient : ISharedClient
     internal async Task<SharedAnswer<T>> WriteAsync<T>(
         string path, ReadOnlyMemory<byte>? body, Repetition repetition, SharedDemand demand, CancellationToken cancellationToken)
     {
-        var request = new ApiRequest(HttpMethod.Post, $"{path}{demand.Query}", body);
-        return AnswerOf<T>(await _calls.SendAsync(request, repetition, cancellationToken).ConfigureAwait(false));
+        var asked = demand.IsDefault ? demand with { Level = SharedLevel.Majority } : demand;
+        var request = new ApiRequest(HttpMethod.Post, $"{path}{asked.Query}", body);
+        var response = await _calls.SendAsync(request, repetition, cancellationToken).ConfigureAwait(false);
+        var answer = AnswerOf<T>(response);
+        return demand.IsDefault && !answer.IsReached ? throw new OutcomeUnknownException(response.Read<string>("note")) : answer;
     }
 
     private static SharedAnswer<T> AnswerOf<T>(JsonElement response) =>

@@ -194,6 +194,10 @@ public interface ITopicsClient
     /// <summary>Resumes a group's deliveries.</summary>
     Task ResumeGroupAsync(string topic, string group, CancellationToken cancellationToken = default);
 
+    /// <summary>Resets a group's count of <see cref="GroupSummary.Missed"/> events, which ends the cluster's warning about them.</summary>
+    Task DismissMissedAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DismissMissedAsync)}");
+
     /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
     /// <returns>How many. A dead letter whose event and copy are both removed is forgotten, and not counted.</returns>
     Task<int> RedriveAsync(

@@ -116,6 +116,10 @@ internal sealed partial class TopicsClient
         _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic, group)}/resume"), Repetition.Idempotent, cancellationToken);
 
     /// <inheritdoc />
+    public Task DismissMissedAsync(string topic, string group, CancellationToken cancellationToken = default) =>
+        _calls.SendAsync(new ApiRequest(HttpMethod.Post, $"{PathOf(topic, group)}/dismiss"), Repetition.Idempotent, cancellationToken);
+
+    /// <inheritdoc />
     public async Task<int> RedriveAsync(
         string topic, string group, IReadOnlyList<long>? offsets = null, bool discard = false,
         CancellationToken cancellationToken = default)

@@ -28,7 +28,7 @@ internal sealed record ClusterCalls : IDisposable
     public ClusterCalls(
         IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null,
         bool followsLeaders = false, TimeProvider? clock = null)
-        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit, followsLeaders, clock) => RetryFor = retryFor;
+        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit, followsLeaders, clock, new()) => RetryFor = retryFor;
 
     /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
     /// <param name="transport">The way to that node.</param>
@@ -44,11 +44,12 @@ internal sealed record ClusterCalls : IDisposable
 
     private ClusterCalls(
         IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout, bool followsLeaders,
-        TimeProvider? clock = null)
+        TimeProvider? clock = null, AncestryTracker? ancestry = null)
     {
+        Ancestry = ancestry;
         Clock = clock ?? TimeProvider.System;
         Leaders = followsLeaders && endpoints.Count > 1 ? new LeaderTracker(endpoints) : null;
-        _network = new(Connect(handler, credentials, Leaders));
+        _network = new(Connect(handler, credentials, Leaders, ancestry));
         var http = _network.Value.Http;
         Nodes = [.. endpoints.Select((endpoint, index) => new NodeCalls(endpoint, http, timeout)
         {
@@ -118,6 +119,9 @@ internal sealed record ClusterCalls : IDisposable
 
     /// <summary>Null if these calls never look for leaders.</summary>
     public LeaderTracker? Leaders { get; private init; }
+
+    /// <summary>Null for a node in this process, and for a short job.</summary>
+    public AncestryTracker? Ancestry { get; }
 
     /// <summary>The space that requests name outside a <see cref="SpaceScope"/>; null for none.</summary>
     public string? OwnSpace { get; private init; }
@@ -341,14 +345,15 @@ internal sealed record ClusterCalls : IDisposable
     }
 
     private static (HttpMessageInvoker, OpenConnections) Connect(
-        SocketsHttpHandler handler, Credentials credentials, LeaderTracker? leaders = null)
+        SocketsHttpHandler handler, Credentials credentials, LeaderTracker? leaders = null, AncestryTracker? ancestry = null)
     {
         Patience.Watch(handler);
         handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
         var connections = new OpenConnections(handler);
         var secured = credentials.Apply(handler);
-        leaders?.InnerHandler = secured;
-        var http = new HttpMessageInvoker(leaders ?? secured);
+        ancestry?.InnerHandler = secured;
+        leaders?.InnerHandler = ancestry ?? secured;
+        var http = new HttpMessageInvoker(leaders ?? ancestry ?? secured);
         SilentEndpoints.Watch(handler);
         return (http, connections);
     }

@@ -13,6 +13,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
@@ -57,7 +58,7 @@ internal sealed partial class ReplicatedState
         _events = new EventStore(store);
         _sagas = new SagaStore(store);
         _actors = new ActorState(store);
-        Counts = new StateCounts(_events, _sagas, _actors);
+        Counts = new StateCounts(_kv, _events, _sagas, _actors);
         Context = CreateContext(store);
     }
 
@@ -66,7 +67,7 @@ internal sealed partial class ReplicatedState
     {
         (_kv, _events, _sagas) = (kv, events, sagas);
         _actors = actors ?? new ActorState(store);
-        Counts = new StateCounts(events, sagas, _actors);
+        Counts = new StateCounts(kv, events, sagas, _actors);
         Context = CreateContext(store);
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
@@ -147,9 +148,11 @@ internal sealed partial class ReplicatedState
     /// <summary>As <see cref="BeginSnapshot()"/>, but batches stay as they are stored.</summary>
     /// <param name="compress">Serves to estimate the disk space of the restored index.</param>
     /// <param name="detach">If set, it takes the batches, and the stream only names them.</param>
-    internal StateCursor BeginBackup(CompressedLength compress, Action<DetachedBatch>? detach = null)
+    /// <param name="ancestry">The <see cref="Ancestry"/> to record, unless the state has one.</param>
+    internal StateCursor BeginBackup(CompressedLength compress, Action<DetachedBatch>? detach = null, ulong? ancestry = null)
     {
-        var cursor = BeginSnapshot(StateFormat.BlockSize, indexSize: _events.Earlier.CopiesWholeStore ? null : new(compress));
+        var cursor = BeginSnapshot(
+            StateFormat.BlockSize, indexSize: _events.Earlier.CopiesWholeStore ? null : new(compress), ancestry: ancestry);
         cursor.Events!.Copier = detach is null
             ? (block, _, chunk) => ChunkRecords.WriteStored(block, chunk)
             : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
@@ -179,10 +182,14 @@ internal sealed partial class ReplicatedState
     /// <param name="eventFiles">The files that the stream refers to; null if it copies their events.</param>
     /// <param name="isCheckpoint">Whether the stream leaves out the store's rows, because it is loaded over a copy of the store.</param>
     /// <param name="indexSize">If set, the index of streams is measured, and written as <see cref="IndexRecords"/>.</param>
+    /// <param name="ancestry">See <see cref="BeginBackup"/>.</param>
     internal StateCursor BeginSnapshot(
-        int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false, DiskEstimate? indexSize = null)
+        int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false, DiskEstimate? indexSize = null,
+        ulong? ancestry = null)
     {
+        (Table, byte[])? added = ancestry is { } id && Counts.Ancestry is null ? (Ancestry.Rows, Ancestry.RowOf(id)) : null;
         var omitsCopies = indexSize is not null;
+        Table? omitted = omitsCopies ? EventTables.Entries : null;
         long? lastErasure = eventFiles is [_, ..] ? Erasures.LastIndex(Context.Store) : null;
         var traces = new TraceRecords();
 
@@ -200,7 +207,7 @@ internal sealed partial class ReplicatedState
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
             (StateFormat.Block.Actors, _actors.BeginSnapshot(isCheckpoint)),
             (StateFormat.Block.Format, new FormatCursor(_events.Format)),
-            (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store, omitsCopies ? EventTables.Entries : null)),
+            (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store, omitted, added)),
             (StateFormat.Block.Index, omitsCopies ? new IndexRecords(Context.Store, eventCursor) { Estimate = indexSize } : null))
         {
             ChangeOrder = keyCursor?.Order,
@@ -253,6 +260,9 @@ internal sealed partial class ReplicatedState
         context.Add(_sagas);
         context.Add(_actors);
         context.Add<INestedCommands>(new NestedCommands(this));
+        _kv.Lost = Core.Keys.LostRevisions.Read(store);
+        Counts.Context = context;
+        Counts.Ancestry = Ancestry.In(store);
         Counts.Schedules = context.Open<Schedules.ScheduleTable>().Totals;
         Counts.Pauses = context.Open<Spaces.PauseTable>();
         Counts.KafkaGroups = context.Open<Kafka.GroupTable>().Names;

@@ -38,12 +38,8 @@ internal sealed class StateBeginning
     /// <summary>The bytes that replace the preamble and the first block for a cluster with other members.</summary>
     public ReadOnlyMemory<byte> For(Configuration members) => Serialize(_head with { Configuration = members });
 
-    /// <summary>The same for a state whose keys are at a later revision, and compacted there.</summary>
-    internal ReadOnlyMemory<byte> CompactedAt(Revision revision)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(revision, Revision);
-        return Serialize(_head with { Revision = revision, Compacted = revision });
-    }
+    /// <summary>The same for a state whose keys are at a later revision.</summary>
+    public ReadOnlyMemory<byte> At(Revision revision) => Serialize(_head with { Revision = revision });
 
     private static ReadOnlyMemory<byte> Serialize(StateHead head)
     {

@@ -24,6 +24,9 @@ internal sealed record StateCopy : Query
 
     internal CopiedBatches Batches { get; init; }
 
+    /// <summary>See <see cref="ReplicatedState.BeginBackup"/>.</summary>
+    internal ulong? Ancestry { get; init; }
+
     /// <summary>Serves to estimate the disk space of the restored index.</summary>
     internal CompressedLength Compress { get; init; } = static bytes => bytes.Length;
 
@@ -42,7 +45,7 @@ internal sealed record StateCopy : Query
             var detaches = Batches == CopiedBatches.Detached;
             _cursor = Batches == CopiedBatches.Recoded
                 ? state.BeginSnapshot()
-                : state.BeginBackup(Compress, detaches ? _detached.Add : null);
+                : state.BeginBackup(Compress, detaches ? _detached.Add : null, Ancestry);
             _files = detaches ? new(state.EventArchive.Files) : null;
         }
 

@@ -4,6 +4,7 @@ using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
 
@@ -13,12 +14,14 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 internal sealed class StateCounts
 {
+    private readonly Kv.KvStore _keys;
     private readonly EventStore _events;
     private readonly SagaStore _sagas;
     private readonly ActorState _actors;
 
-    internal StateCounts(EventStore events, SagaStore sagas, ActorState actors)
+    internal StateCounts(Kv.KvStore keys, EventStore events, SagaStore sagas, ActorState actors)
     {
+        _keys = keys;
         _events = events;
         _sagas = sagas;
         _actors = actors;
@@ -30,6 +33,17 @@ internal sealed class StateCounts
     internal EventLosses Losses => _events.Archive.Losses;
 
     internal bool HasHadBatches => _events.Archive.HasHadBatches;
+
+    /// <summary>Whether a restored state still waits for its <see cref="StateMachine.Restoring.RaiseRevision"/>.</summary>
+    public bool IsRaiseDue => _keys.Lost.IsProvisionalAt(_keys.Revision);
+
+    /// <summary>False in a new member, which does not know yet whether its log begins with a backup.</summary>
+    public bool HasApplied => Context.Entry.Index.Value > 0;
+
+    /// <summary>The stored <see cref="StateMachine.Restoring.Ancestry"/>; null unless the state comes from a backup.</summary>
+    public ulong? Ancestry { get; set; }
+
+    internal RuleContext Context { private get; set; } = null!;
 
     internal Spaces.PauseTable Pauses { get; set; } = null!;
 

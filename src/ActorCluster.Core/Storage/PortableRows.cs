@@ -9,12 +9,17 @@ internal sealed class PortableRows : IRecordSource
     private readonly Table? _omitted;
     private int _table = Table.FirstPortable - 1;
     private IStoreCursor? _cursor;
+    private (Table Table, byte[] Value)? _added;
 
-    public PortableRows(IStore store, Table? omitted = null)
+    /// <param name="store">Has the rows.</param>
+    /// <param name="omitted">A table to leave out.</param>
+    /// <param name="added">A row with the empty key that goes before the store's.</param>
+    public PortableRows(IStore store, Table? omitted = null, (Table Table, byte[] Value)? added = null)
     {
+        _added = added;
         _omitted = omitted;
         _rows = store.Snapshot();
-        IsUnused = !MoveNext();
+        IsUnused = !MoveNext() && added is null;
     }
 
     public bool IsUnused { get; }
@@ -22,13 +27,24 @@ internal sealed class PortableRows : IRecordSource
     public static void Read(ref CompactReader reader, IStore store) =>
         store.Put(new Table(reader.Octet()), reader.Bytes().Span, reader.Bytes().Span);
 
+    public static void Write(RecordWriter block, Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        block.Octet(table.Number);
+        block.Bytes(key);
+        block.Bytes(value);
+    }
+
     public bool Write(RecordWriter block, int size)
     {
+        if (_added is var (table, value))
+        {
+            Write(block, table, [], value);
+            _added = null;
+        }
+
         for (; _cursor is not null && block.Length < size; MoveNext())
         {
-            block.Octet((byte)_table);
-            block.Bytes(_cursor.Key);
-            block.Bytes(_cursor.Value);
+            Write(block, new((byte)_table), _cursor.Key, _cursor.Value);
         }
 
         return _cursor is not null;

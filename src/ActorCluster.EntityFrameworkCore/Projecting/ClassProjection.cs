@@ -48,7 +48,9 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     /// <summary>A rebuild in one transaction shows no progress.</summary>
     public override TimeSpan StuckTimeout => TimeSpan.FromMinutes(2);
 
-    private ProjectionErasures? Erasures => Erase is null ? null : new(this, Erase);
+    private ProjectionErasures? Erasures => Erase is null ? null : Marks;
+
+    private ProjectionErasures Marks => new(this, Erase);
 
     public override bool IsOfOtherBuild(ProjectionProgress progress) => progress.Position > 0 && Version > VersionOf(progress.Owner);
 
@@ -59,6 +61,18 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         var progress = await base.ReadProgressAsync(cancellation).ConfigureAwait(false);
         progress = Erasures is { } erasures ? await erasures.AddToAsync(progress, cancellation).ConfigureAwait(false) : progress;
         return counts && !SharedRow.IsMark(progress.Position) ? progress : progress with { Position = 0, PublishedAtUnixMs = null };
+    }
+
+    public override async Task<bool> HasRemainsAsync(ProjectionProgress progress, CancellationToken cancellation)
+    {
+        if (Erase is not null || progress.Position == 0 || (await Source.ReadEndAsync(cancellation)).LastErasure is not (> 0 and var last))
+        {
+            return false;
+        }
+
+        // The last erasure also changes for other reasons, such as a deleted topic, so the feed decides.
+        var mark = (await Marks.AddToAsync(progress, cancellation)).Erasure ?? 0;
+        return mark < last && (await Marks.ReadAfterAsync(mark, cancellation)).Streams.Count > 0;
     }
 
     public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
@@ -77,7 +91,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             return null;
         }
 
-        await (Erasures?.PrepareAsync(hasRows: stored.Position > 0, cancellation) ?? Task.CompletedTask);
+        await Marks.PrepareAsync(hasRows: stored.Position > 0, cancellation);
         var owner = NewOwner();
         var taken = await Database.UseAsync(db => Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == stored.Owner)
             .ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation));
@@ -268,10 +282,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         foreach (var (part, _) in starts)
         {
             await part.GetOrAddAsync(cancellation).ConfigureAwait(false);
-            if (part.Erasures is { } erasures)
-            {
-                needless.Add((erasures, await erasures.PrepareAsync(hasRows: true, cancellation).ConfigureAwait(false)));
-            }
+            needless.Add((part.Marks, await part.Marks.PrepareAsync(hasRows: true, cancellation).ConfigureAwait(false)));
         }
 
         var owner = NewOwner();

@@ -9,8 +9,11 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <summary>Calls the application's method for an erasure, with the projection of a scope.</summary>
 internal delegate Task EraseCall(DbContext db, IServiceProvider services, StreamErasure erasure, CancellationToken cancellation);
 
-/// <summary>Passes erasures to a projection's class. A further row among the projections has the last one that it has followed.</summary>
-internal sealed class ProjectionErasures(ClassProjection projection, EraseCall erase)
+/// <summary>
+/// Passes erasures to a projection's class. A further row among the projections has the last one that it has followed. For a class that
+/// cannot erase, that is the last one before its rows were built.
+/// </summary>
+internal sealed class ProjectionErasures(ClassProjection projection, EraseCall? erase)
 {
     public const string Suffix = "#erasures";
 
@@ -35,7 +38,8 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall e
     public async Task<long> PrepareAsync(bool hasRows, CancellationToken cancellation)
     {
         var end = await projection.Source.ReadEndAsync(cancellation).ConfigureAwait(false);
-        if (end is not { HasFeed: true, LastErasure: { } last })
+        var last = end.LastErasure ?? 0;
+        if (erase is not null && !end.HasFeed)
         {
             throw new ActorClusterException(
                 ErrorCodes.Unavailable, "an IErasureProjection needs the log's feed of erasures, and a client that is no wrapper");
@@ -77,7 +81,7 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall e
     {
         try
         {
-            await erase(db, services, erasure, cancellation);
+            await erase!(db, services, erasure, cancellation);
             await db.SaveChangesAsync(cancellation);
             db.ChangeTracker.Clear();
         }

@@ -16,6 +16,7 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
         if (!_hasDatabase)
         {
             await runner.Database.RequireAsync(cancellation);
+            await runner.Database.RequireOwnClusterAsync(cancellation);
             _hasDatabase = true;
         }
 
@@ -41,6 +42,7 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
     {
         var table = runner.Table;
         var progress = await table.ReadProgressAsync(cancellation);
+        await watch.LookForRemainsAsync(progress, cancellation);
 
         // Two builds that run at once must not take an idle table from each other without end.
         var needsTakeover = table.IsOfOtherBuild(progress) && (!runner.HasOwned || table.Local.IsTakeoverWanted);

@@ -32,6 +32,7 @@ internal sealed class ProjectionRunner(
 
     private readonly VersionPrecedence? _precedence = table.CodeVersion is { } version ? new(table, version) : null;
     private volatile string _state = "has not started";
+    private volatile WorkProblem? _hold;
     private long _batches;
     private int _limit;
 
@@ -57,7 +58,7 @@ internal sealed class ProjectionRunner(
     public override (PartKind Kind, string Name)? Part => (PartKind.Table, shownName);
 
     /// <summary>A runner that stands by has reached its database and the cluster since, so an outage of those is over.</summary>
-    public override WorkProblem? Problem => base.Problem is { Cause: > ProblemCause.Work } && StandsBy ? null : base.Problem;
+    public override WorkProblem? Problem => _hold ?? (base.Problem is { Cause: > ProblemCause.Work } && StandsBy ? null : base.Problem);
 
     private bool StandsBy => !IsOwner && WaitsForLockSince is > 0 and var since && PollingTime.GetElapsedTime(since) >= StandbyAfter;
 
@@ -146,6 +147,7 @@ internal sealed class ProjectionRunner(
             ProjectionRun? run = null;
             while (run is null)
             {
+                await WaitWhileHeldAsync(end.Token);
                 run = await table.TryTakeOverAsync(end.Token);
             }
 
@@ -161,6 +163,23 @@ internal sealed class ProjectionRunner(
         finally
         {
             table.Local.Rows.Forget(isOpen: false);
+        }
+    }
+
+    private async Task WaitWhileHeldAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            while (await table.FindHoldAsync(cancellation) is { } reason)
+            {
+                Log.Log(_hold is null ? LogLevel.Warning : LogLevel.Trace, "The {Worker} waits: {Reason}", Name, reason);
+                _hold = new(ProblemCause.Work, reason);
+                await Task.Delay(PollInterval, PollingTime, cancellation);
+            }
+        }
+        finally
+        {
+            _hold = null;
         }
     }
 

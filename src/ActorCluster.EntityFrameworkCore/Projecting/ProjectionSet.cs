@@ -7,6 +7,7 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
@@ -44,6 +45,37 @@ internal sealed class ProjectionSet(
     public List<ProjectionDefinition> PartsOf(string name) => all.FindAll(each => each.WholeName == name || each.Name == name);
 
     public List<string> NamesOf(Type type) => [.. all.Where(each => each.Class == type).Select(each => each.WholeName).Distinct()];
+
+    /// <summary>Whether the cluster has the event at which any projection stands. It is true if none has applied an event.</summary>
+    public async Task<bool> HasKnownPositionAsync(CancellationToken cancellation)
+    {
+        var rows = await database.UseAsync(db => db.Rows<ProjectionRow>()
+            .Where(row => row.Position > 0 && row.PublishedAtUnixMs != null).ToListAsync(cancellation)).ConfigureAwait(false);
+        var positions = (
+            from row in rows
+            from definition in all
+            where row.Name == definition.Name || row.Name.StartsWith($"{definition.Name}@", StringComparison.Ordinal)
+            let space = row.Name == definition.Name ? null : row.Name[(definition.Name.Length + 1)..]
+            let progress = new ProjectionProgress(row.Identity, row.Owner, row.Position, row.PublishedAtUnixMs)
+            select (definition.Topic, space, progress)).ToList();
+        foreach (var (topic, space, progress) in positions)
+        {
+            using var scope = SpaceScope.Replace(space);
+            try
+            {
+                if (!await new ProjectionSource(cluster, topic).IsRestoredAsync(progress, cancellation).ConfigureAwait(false))
+                {
+                    return true;
+                }
+            }
+            catch (ActorClusterException missing) when (space is not null && missing.Code is ErrorCodes.Invalid or ErrorCodes.NotFound)
+            {
+                _log.LogDebug(missing, "The cluster has no space {Space}", space);
+            }
+        }
+
+        return positions is [];
+    }
 
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {

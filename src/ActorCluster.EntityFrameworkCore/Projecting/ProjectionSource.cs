@@ -24,6 +24,8 @@ internal sealed record TopicEnd(long LastOffset)
     /// <summary>When the space's name passed to its present tenant; null in the default space.</summary>
     public long? Tenant { get; init; }
 
+    public bool IsPaused { get; init; }
+
     public bool IsOfOtherTenant(ProjectionProgress progress) => progress.Tenant is { } filled && Tenant is { } present && filled != present;
 }
 
@@ -46,6 +48,7 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
             LastAtUnixMs = reply?.LastAtUnixMs,
             LastErasure = reply?.LastErasure,
             HasFeed = reply?.HasFeed == true,
+            IsPaused = reply?.IsPaused == true,
             Tenant = calls?.Binding?.Incarnation?.TenantSinceUnixMs,
         };
     }
@@ -77,6 +80,14 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
         var end = await ReadEndAsync(cancellation).ConfigureAwait(false);
         var first = await FirstOffsetAsync(end, cancellation).ConfigureAwait(false);
         return progress.Position > end.LastOffset || await HasOtherEventAsync(progress, first, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>In a topic that has gone back: the offset before the events that are newer than the last applied one.</summary>
+    public async Task<long> FindLastKeptAsync(ProjectionProgress progress, CancellationToken cancellation)
+    {
+        var last = (await ReadEndAsync(cancellation).ConfigureAwait(false)).LastOffset;
+        var since = TopicStart.Time(DateTimeOffset.FromUnixTimeMilliseconds((progress.PublishedAtUnixMs ?? 0) + 1));
+        return (await FindAsync(since, cancellation).ConfigureAwait(false))?.Offset - 1 ?? last;
     }
 
     /// <summary>A deleted topic keeps its last offset, and goes on from there.</summary>

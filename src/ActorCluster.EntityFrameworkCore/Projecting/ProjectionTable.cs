@@ -91,6 +91,25 @@ internal abstract class ProjectionTable(ProjectionSite site)
     /// <summary>Tells what a takeover by this build would do. It only reads.</summary>
     public abstract Task CheckDeploymentAsync(CheckRun run, string subject);
 
+    /// <summary>After a restore, the rows may be the last copy of what the log has lost. Their repair waits for the resume.</summary>
+    /// <returns>Why no takeover may begin now, or null.</returns>
+    public async Task<string?> FindHoldAsync(CancellationToken cancellation)
+    {
+        if (!RepairsItself || !(await Source.ReadEndAsync(cancellation)).IsPaused)
+        {
+            return null;
+        }
+
+        var progress = await ReadProgressAsync(cancellation);
+        return await Source.IsRestoredAsync(progress, cancellation)
+            ? $"{await DescribeLostAsync(await Source.FindLastKeptAsync(progress, cancellation), progress.Position, cancellation)}. "
+                + "The rows stay as they are until the restore's pause ends, so copy what you need before you resume"
+            : null;
+    }
+
+    /// <summary>Whether the rows may hold data of a stream that was erased since, and which only a rebuild removes.</summary>
+    public virtual Task<bool> HasRemainsAsync(ProjectionProgress progress, CancellationToken cancellation) => Task.FromResult(false);
+
     /// <summary>Fences all earlier owners, and begins the repair that a deployment or a restore needs.</summary>
     /// <returns>Null if the projection's row has changed meanwhile. Call it again then.</returns>
     public abstract Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation);
@@ -113,6 +132,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
     /// <returns>False if the row has another owner or position than <paramref name="before"/>.</returns>
     public Task<bool> MoveAsync(DbContext db, ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation) =>
         FenceStatement.RunAsync(db, Name, before, after, cancellation);
+
+    protected virtual Task<string> DescribeLostAsync(long lastKept, long position, CancellationToken cancellation) =>
+        Task.FromResult($"the log lacks {position - lastKept} of the events that it has applied");
 
     protected ProjectionProgress ProgressOf(ProjectionRow? row)
     {

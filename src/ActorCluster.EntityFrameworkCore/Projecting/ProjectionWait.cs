@@ -27,6 +27,7 @@ internal sealed class ProjectionWait(ProjectionTable table, WaitState state, Fun
 
     public async Task RunAsync(OwnRow? own, CancellationToken cancellation)
     {
+        await table.Database.RequireOwnClusterAsync(cancellation).ConfigureAwait(false);
         _state = _state with { IsForOneRow = own is not null };
         _local.AddWaiters(1);
         try

@@ -13,10 +13,13 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time, ILoggerFactory loggers)
     : Worker($"check of the {runner.Name}", runner.Database, time, loggers), IRunningProjection
 {
+    private const string Remedy = "or implement IErasureProjection";
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly ProjectionTable _table = runner.Table;
     private volatile string? _stall;
+    private volatile bool _hasRemains;
     private long _lastOffset;
 
     /// <summary>Null while no event waits.</summary>
@@ -44,9 +47,10 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
             [
                 ShareChecked(progress) is { } share ? $"rows may be outdated until a check ends, which has done {share * 100:0} %" : null,
                 progress.Parked > 0 ? $"parked streams: {progress.Parked}{parked}" : null,
+                _hasRemains ? $"its rows may hold data of a stream that was erased from '{_table.Topic}': rebuild it, {Remedy}" : null,
             ];
             var text = string.Join(", and ", problems.OfType<string>());
-            return text == "" ? null : new(progress.Parked > 0 ? ProblemCause.Work : ProblemCause.Check, text);
+            return text == "" ? null : new(progress.Parked > 0 || _hasRemains ? ProblemCause.Work : ProblemCause.Check, text);
         }
     }
 
@@ -70,6 +74,9 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
 
     public async Task ReadEndAsync(CancellationToken cancellation) =>
         _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, cancellation))?.LastOffset ?? 0;
+
+    public async Task LookForRemainsAsync(ProjectionProgress progress, CancellationToken cancellation) =>
+        _hasRemains = await _table.HasRemainsAsync(progress, cancellation);
 
     public Task RetryParkedAsync(CancellationToken cancellation) => _table.RetryParkedAsync(cancellation);
 
@@ -96,6 +103,7 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
         var position = progress.Position;
         WaitsFor(TheCluster);
         await ReadEndAsync(stop);
+        await LookForRemainsAsync(progress, stop);
         if (_waiting?.Position != position || _lastOffset <= position)
         {
             _waiting = _lastOffset > position ? (position, Time.GetTimestamp()) : null;

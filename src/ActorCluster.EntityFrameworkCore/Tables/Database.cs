@@ -11,6 +11,9 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 {
     public string Name => contextType.Name;
 
+    /// <inheritdoc cref="DatabaseAncestry.RequireAsync"/>
+    public Func<CancellationToken, Task> RequireOwnClusterAsync { get; init; } = _ => Task.CompletedTask;
+
     /// <param name="inspect">Gets the valid context.</param>
     /// <exception cref="InvalidOperationException">The context is not registered or not relational, or lacks the tables.</exception>
     public void Validate(Action<DbContext>? inspect = null)
@@ -40,7 +43,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
     /// <returns>Null if the database lacks a table that the read needs.</returns>
     /// <inheritdoc cref="RequireAsync" path="/exception"/>
     public async Task<T?> ReadIfMigratedAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
-        where T : class
+        where T : class?
     {
         const string UndefinedTable = "42P01";
         await RequireAsync(cancellation);

@@ -77,6 +77,7 @@ internal abstract class Worker(string name, Database database, TimeProvider time
             {
                 WaitsFor(TheDatabase);
                 await (exists ? Task.CompletedTask : database.RequireAsync(stop));
+                await (exists ? Task.CompletedTask : database.RequireOwnClusterAsync(stop));
                 exists = true;
                 _call = null;
                 await WorkAsync(stop);

@@ -16,7 +16,7 @@ internal static class SharedCommand
     private static readonly Argument<string> Name = new("name") { Description = "Letters, digits and . - _ :" };
     private static readonly Option<string?> Within = new Option<string?>("--within") { Description = "How long to wait for other nodes, like 500ms or 2s" }.Duration();
     private static readonly Option<string> Level =
-        new Option<string>("--level") { Description = "How many nodes take part", DefaultValueFactory = _ => "one" }
+        new Option<string>("--level") { Description = "How many nodes take part. Default: one for a read, and majority for a write" }
             .AcceptOnlyFromAmong("one", "majority", "all");
 
     private static readonly Argument<string> By = new("by") { Description = "How much", DefaultValueFactory = _ => "1" };
@@ -70,7 +70,9 @@ internal static class SharedCommand
         {
             var name = ApiCalls.Checked(command.Parents.First().Name, parsed.GetValue(Name)!);
             var within = parsed.GetValue(Within) is { } text ? ReadHeaders.Duration(text) : null;
-            var demand = new SharedDemand(Enum.Parse<SharedLevel>(parsed.GetValue(Level)!, ignoreCase: true), within);
+            var demand = parsed.GetValue(Level) is { } level
+                ? new SharedDemand(Enum.Parse<SharedLevel>(level, ignoreCase: true), within)
+                : default(SharedDemand) with { Within = within };
             var answer = await client.ResponseOfAsync(cluster => call(cluster.Shared, name, demand, parsed)).WaitAsync(cancellation);
             return Printout.Of(answer, Print) with { Errors = answer.Text("note") is { } note ? [note] : [] };
         });

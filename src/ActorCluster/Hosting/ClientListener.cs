@@ -60,7 +60,7 @@ public sealed class ClientListener : IAsyncDisposable
                 return HostGuard.RefuseAsync(context);
             }
 
-            return CallExchange.Accepts(context.Request) && !target.IsStopping
+            return CallExchange.Accepts(context.Request) && !target.IsStopping && pipeline.Ancestry.Admits(context)
                 ? new CallExchange(context, pipeline, target).ServeAsync()
                 : pipeline.AnswerAsync(context, target);
         });

@@ -54,6 +54,8 @@ internal sealed class ClientPipeline
         ReleaseAsync(services, whenStopped).Observe("the release of the request pipeline", ofDefault.Log);
     }
 
+    public required AncestryGuard Ancestry { get; init; }
+
     /// <summary>Answers a request that has arrived at one of the node's own servers.</summary>
     public Task AnswerAsync(HttpContext context, RequestTarget target)
     {
@@ -61,6 +63,11 @@ internal sealed class ClientPipeline
         if (_crossSite.Refuses(request))
         {
             return RefuseCrossSiteAsync(context);
+        }
+
+        if (!Ancestry.Admits(context))
+        {
+            return AncestryGuard.RefuseAsync(context);
         }
 
         _hints.NameNode(context, target);

@@ -36,7 +36,10 @@ public sealed partial class ClusterNode
     {
         Replica = replica;
         _pipeline = new(() => new ClientPipeline(
-            new(replica.Node.Features), replica.Served, replica.Node.Plan, replica.Node.SpaceAccess, Settings, replica.Scope.WhenStopped));
+            new(replica.Node.Features), replica.Served, replica.Node.Plan, replica.Node.SpaceAccess, Settings, replica.Scope.WhenStopped)
+        {
+            Ancestry = new(replica.Group),
+        });
         replica.Node.RelayServer.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
     }
 

@@ -42,6 +42,10 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.group }} has given up on events of {{ $labels.topic }}"
+      - alert: MissedEvents
+        expr: max by (topic, group) (actorcluster_consumer_group_missed) > 0
+        annotations:
+          summary: "Retention has removed events of {{ $labels.topic }} before {{ $labels.group }} handled them: see group dismiss"
       - alert: GroupFallsBehind
         expr: min_over_time(actorcluster_consumer_group_lag[10m]) > 0 and resets(actorcluster_consumer_group_lag[10m]) == 0
         for: 5m

@@ -132,7 +132,8 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         foreach (var node in _cluster.Nodes)
         {
             node.LoseFolder();
-            Assert.Matches(@"restored \d+ of \d+ MiB", (await RunAsync("snapshot", "restore", backup, "--data", node.DataDirectory)).Error);
+            Assert.Matches(@"restored \d+ of \d+ MiB", (await RunAsync(
+                "snapshot", "restore", "--resume", backup, "--data", node.DataDirectory)).Error);
             report($"restore: unpacked for node {node.Number}");
         }
 

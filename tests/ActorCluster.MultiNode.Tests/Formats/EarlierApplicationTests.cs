@@ -146,7 +146,7 @@ public sealed class EarlierApplicationTests : IAsyncLifetime
         }
 
         await (origin == Origin.Backup
-            ? RunAsync("snapshot", "restore", PathOf("application.backup"), "--data", _node.Folder)
+            ? RunAsync("snapshot", "restore", "--resume", PathOf("application.backup"), "--data", _node.Folder)
             : ArchiveAsync("restore", "second", "--data", _node.Folder, "--resume"));
     }
 

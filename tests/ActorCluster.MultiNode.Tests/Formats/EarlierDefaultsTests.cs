@@ -72,7 +72,7 @@ public sealed class EarlierDefaultsTests : IAsyncLifetime
         else
         {
             var backup = Path.Combine(_recorded, "defaults.backup");
-            var restore = await CommandLine.RunAsync("snapshot", "restore", backup, "--data", _node.Folder);
+            var restore = await CommandLine.RunAsync("snapshot", "restore", "--resume", backup, "--data", _node.Folder);
             Assert.True(restore.ExitCode == 0, $"{restore}");
         }
 

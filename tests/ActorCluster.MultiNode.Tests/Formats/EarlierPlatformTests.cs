@@ -99,7 +99,7 @@ public sealed class EarlierPlatformTests : IDisposable
         var backup = source == Source.Backup
             ? Path.Combine(_recorded, "platform.backup")
             : Directory.GetFiles(Path.Combine(_recorded, "scheduled", "n1"), "*.manifest").Order().Last();
-        var restore = await CommandLine.RunAsync("snapshot", "restore", backup, "--data", data);
+        var restore = await CommandLine.RunAsync("snapshot", "restore", "--resume", backup, "--data", data);
         Assert.True(restore.ExitCode == 0, $"{restore}");
     }
 

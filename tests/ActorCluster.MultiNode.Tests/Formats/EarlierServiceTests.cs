@@ -110,7 +110,7 @@ public sealed class EarlierServiceTests : IAsyncLifetime
         }
         else if (origin == Origin.Backup)
         {
-            var restore = await CommandLine.RunAsync("snapshot", "restore", PathOf("service.backup"), "--data", _node.Folder);
+            var restore = await CommandLine.RunAsync("snapshot", "restore", "--resume", PathOf("service.backup"), "--data", _node.Folder);
             Assert.True(restore.ExitCode == 0, $"{restore}");
             archive = "";
         }

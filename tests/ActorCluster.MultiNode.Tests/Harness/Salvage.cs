@@ -20,7 +20,7 @@ internal static class Salvage
         try
         {
             await MemberCommands.ToolAsync(0, ["snapshot", "salvage", file, .. options]);
-            await MemberCommands.ToolAsync(0, "snapshot", "restore", file, "--data", node.Folder);
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", file, "--data", node.Folder);
         }
         finally
         {

@@ -16,6 +16,7 @@ using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Services;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Circuits;
@@ -107,6 +108,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new RedriveGroup("t", "g", []))),
         new(Nothing, Of(new RedriveGroup("t", "g", [], Discard: true))),
         new(Nothing, Of(new PauseGroup("t", "g", IsPaused: false))),
+        new(Nothing, Of(new DismissMissed("t", "g"))),
         new(Nothing, WireOperations.Of(LogKind.AcceptLoss, new AcceptLoss("none", 1, 1).Encode().Span)),
         new(Nothing, Of(new SeekGroup("t", "g", StartAt.First))),
         new(Nothing, Of(new LeaveGroup("t", "g", "m"))),
@@ -263,6 +265,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SpaceKinds.ToWire(new SetDraining("n9", IsDraining: false))),
         new(Nothing, SpaceKinds.ToWire(new SetPause("none", IsPaused: true))),
         new(Nothing, WireOperations.Of(LogKind.CopyPause, new CopyPause(IsPaused: false).Encode())),
+        new(Nothing, WireOperations.Of(LogKind.RaiseRevision, new RaiseRevision(IsAfterLoss: false).Encode())),
         new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
         new(Nothing, WireOperations.Of(new AuditChanges(MaxRecords: 9, []))),
         new(Nothing, WireOperations.Of(new StoreAudit(MaxRecords: 9, []))),

@@ -126,7 +126,8 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
 
         Assert.Contains("--from-space", refusal.Message);
         Assert.Null(await target.Keys.GetAsync("secret"));
-        await Cluster.Spaces.RestoreAsync("target", new MemoryStream(backup), new() { Replace = true, FromSpace = "source" });
+        await Cluster.Spaces.RestoreAsync(
+            "target", new MemoryStream(backup), new() { Replace = true, Paused = false, FromSpace = "source" });
         Assert.NotNull(await target.Keys.GetAsync("secret"));
     }
 
@@ -161,7 +162,7 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
         await Cluster.Spaces.RestoreAsync("full", new MemoryStream(backup), new() { QuotaBytes = 1000 });
 
         Assert.Contains("quota", (await Assert.ThrowsAsync<ActorClusterException>(() => space.Keys.PutAsync("k", "v"))).Message);
-        await Cluster.Spaces.RestoreAsync("full", new MemoryStream(backup), new() { Replace = true, QuotaBytes = 0 });
+        await Cluster.Spaces.RestoreAsync("full", new MemoryStream(backup), new() { Replace = true, Paused = false, QuotaBytes = 0 });
         await space.Topics.PublishAsync("t", once);
         Assert.Equal("kept", (await space.Topics.ReadAsync("t").SingleAsync()).Key);
     }
@@ -189,7 +190,7 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
     }
 
     private async Task ReplaceAsync(string name, byte[] backup) =>
-        await Cluster.Spaces.RestoreAsync(name, new MemoryStream(backup), new() { Replace = true });
+        await Cluster.Spaces.RestoreAsync(name, new MemoryStream(backup), new() { Replace = true, Paused = false });
 
     private async Task ReuseAsync(string name)
     {

@@ -58,6 +58,10 @@ internal sealed class ServiceContract : IHostedWork
     /// <summary>That can also happen after the start, if another build has recorded its contract first.</summary>
     public bool IsRefused => _refusal is not null;
 
+    /// <summary>Null unless the client or a database of the host remembers another cluster.</summary>
+    public string? Stranger => _calls?.Ancestry?.Problem
+        ?? _services.GetServices<IClusterMemory>().Select(memory => memory.Problem).FirstOrDefault(problem => problem is not null);
+
     private WorkPart Part => new(PartKind.Worker, Subject, _refusal is { } text ? new(ProblemCause.Setup, text) : _failure ?? NotCompared);
 
     private bool OnlyWarns => _services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
@@ -182,6 +186,15 @@ internal sealed class ServiceContract : IHostedWork
         if (_earlierNode is { } earlier)
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, earlier);
+        }
+
+        foreach (var memory in _isCompared ? [] : _services.GetServices<IClusterMemory>())
+        {
+            await memory.CompareAsync(cancellation).ConfigureAwait(false);
+            if (memory.Problem is { } stranger)
+            {
+                throw new ActorClusterException(ErrorCodes.Unavailable, stranger);
+            }
         }
 
         var build = await _build.Value.ConfigureAwait(false);

@@ -9,6 +9,9 @@ namespace ActorCluster.Hosting;
 /// <summary>The settings of a service that <c>AddActorClusterService</c> declares.</summary>
 public sealed class ActorClusterServiceOptions
 {
+    /// <summary>The setting that names a cluster which the host's databases may take for their own.</summary>
+    internal const string AdoptCluster = "AdoptCluster";
+
     /// <summary>The version that operators see for this instance. By default it is the entry assembly's informational version.</summary>
     public string Build { get; set; } =
         Assembly.GetEntryAssembly()?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
@@ -128,11 +131,15 @@ public sealed class ActorClusterServiceOptions
         {
             RequestGrace = ClientConfiguration.ParseTime(setting.Path, value);
         }
+        else if (Is(AdoptCluster))
+        {
+            // The host's databases read it, also without a service.
+        }
         else if (!Is(nameof(MinInstances)))
         {
             throw new FormatException(
-                $"the setting {setting.Path} is unknown; known are {nameof(UnreadyDelay)}, {nameof(RequestGrace)} "
-                + $"and {nameof(MinInstances)}");
+                $"the setting {setting.Path} is unknown; known are {nameof(UnreadyDelay)}, {nameof(RequestGrace)}, "
+                + $"{nameof(MinInstances)} and {AdoptCluster}");
         }
         else if (int.TryParse(value, CultureInfo.InvariantCulture, out var count))
         {

@@ -78,6 +78,9 @@ internal sealed class InstanceReporter : IDisposable
     /// <inheritdoc cref="InstanceAccepted.Expired"/>
     public IReadOnlyList<string> ExpiredInstances => _accepted.Expired;
 
+    /// <inheritdoc cref="InstanceAccepted.IsPaused"/>
+    public bool IsPaused => _accepted.IsPaused;
+
     /// <inheritdoc cref="InstanceAccepted.Versions"/>
     public IReadOnlyList<TableVersion> OtherVersions =>
         Stopwatch.GetElapsedTime(Volatile.Read(ref _acceptedAt)) < VersionsLifetime ? _otherVersions : [];

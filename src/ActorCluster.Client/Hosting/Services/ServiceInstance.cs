@@ -24,6 +24,9 @@ internal sealed class ServiceInstance(
     private static readonly TimeSpan AcceptancePoll = TimeSpan.FromMilliseconds(20);
     private static readonly WorkProblem Waiting = new(ProblemCause.Cluster, "the cluster has not accepted it yet");
 
+    private static readonly WorkPart Paused = new(
+        PartKind.Worker, "automatic work", new(ProblemCause.Check, "it is paused, as after a restore: see 'actorcluster status'"));
+
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
     private volatile bool _isAccepted;
 
@@ -80,6 +83,11 @@ internal sealed class ServiceInstance(
             return new(failure, reporter.Stage == InstanceStage.Starting ? "the instance is starting" : "the instance is stopping");
         }
 
+        if (contract.Stranger is { } stranger)
+        {
+            return new(failure, stranger);
+        }
+
         var isProven = _isAccepted && !contract.IsRefused;
         if (!isProven && await FindUnacceptedAsync(cancellationToken).ConfigureAwait(false) is [_, ..] unaccepted)
         {
@@ -87,7 +95,7 @@ internal sealed class ServiceInstance(
         }
 
         _isAccepted = true;
-        return WorkPart.HealthOf(reporter.Parts, HealthStatus.Degraded);
+        return WorkPart.HealthOf(reporter.IsPaused ? [Paused, .. reporter.Parts] : reporter.Parts, HealthStatus.Degraded);
     }
 
     private async Task<List<WorkPart>> FindUnacceptedAsync(CancellationToken cancellation)

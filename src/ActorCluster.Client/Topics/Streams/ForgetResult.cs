@@ -14,6 +14,15 @@ public sealed record ForgetResult(long ErasedEvents, IReadOnlyList<string> Purge
     /// <summary>Whether those commits have written keys. The values stay until they are deleted and compacted.</summary>
     public bool HasKeyWrites { get; init; }
 
+    /// <summary>The topic's read models whose primary key lacks the stream's key. They keep their rows until a rebuild.</summary>
+    public IReadOnlyList<string> RemainingReadModels { get; init; } = [];
+
+    /// <summary>The topic's projections that the cluster knows. One that is no <c>IErasureProjection</c> needs a rebuild.</summary>
+    public IReadOnlyList<string> RemainingProjections { get; init; } = [];
+
+    /// <summary>Whether the node writes scheduled backups. The earlier ones have the data until they are deleted.</summary>
+    public bool HasScheduledBackups { get; init; }
+
     /// <summary>Until when the archive's objects can have the data, while the cluster runs. Null if it has no archive.</summary>
     public DateTimeOffset? ArchivedUntil { get; init; }
 
@@ -21,6 +30,9 @@ public sealed record ForgetResult(long ErasedEvents, IReadOnlyList<string> Purge
     {
         RemainingTopics = [.. wire.RemainingTopics],
         RemainingSagas = [.. wire.RemainingSagas],
+        RemainingReadModels = [.. wire.RemainingReadModels],
+        RemainingProjections = [.. wire.RemainingProjections],
+        HasScheduledBackups = wire.HasScheduledBackups,
         HasKeyWrites = wire.HasKeyWrites,
         ArchivedUntil = wire.ArchivedUntilUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(wire.ArchivedUntilUnixMs),
     };

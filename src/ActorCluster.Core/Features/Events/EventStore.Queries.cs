@@ -90,7 +90,7 @@ internal sealed partial class EventStore
     internal IEnumerable<GroupPosition> GroupPositions() =>
         _topics.Values.SelectMany(
             topic => topic.Groups.Values, (topic, group) =>
-            new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count });
+            new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count, Missed = group.Missed });
 
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values

@@ -60,7 +60,7 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
         ForgettingLog.Note(context, Topic, Key, gone);
         Erasures.NoteHistories(context, [.. gone.SelectMany(WorkflowTables.RangesOf)]);
         Erasures.NotePurge(context);
-        return new StreamForgotten(erased, purged, remains);
+        return new StreamForgotten(Topic, erased, purged, remains);
     }
 
     public Rejection? CheckStream(RuleContext context) =>
@@ -117,7 +117,8 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
     }
 }
 
-internal sealed record StreamForgotten(long ErasedEvents, IReadOnlyList<string> PurgedWorkflows, Remains Remains) : LocalResult;
+internal sealed record StreamForgotten(string Topic, long ErasedEvents, IReadOnlyList<string> PurgedWorkflows, Remains Remains)
+    : LocalResult;
 
 /// <summary>Asks for the workflows whose permission a forgetting needs.</summary>
 internal sealed record ForgottenWorkflowsQuery(ForgetStream Forget) : RuleQuery

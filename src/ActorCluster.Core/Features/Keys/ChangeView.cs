@@ -1,3 +1,5 @@
+using ActorCluster.Core.Keys;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>A put or a deletion of one key.</summary>
@@ -24,6 +26,8 @@ internal sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Ol
 {
     /// <summary>The view of an empty store.</summary>
     public static readonly ChangeView Empty = new(default, default, default, Revision.First);
+
+    public LostRevisions Lost { get; init; } = LostRevisions.None;
 
     /// <summary>The changes of a revision and of all later ones.</summary>
     public ReadOnlySpan<KeyChange> From(Revision revision) => Changes.Span[PlaceOf(Changes.Span, revision)..];

@@ -51,6 +51,9 @@ internal sealed class KvStore
     /// <summary>The oldest revision that can still be read is this one; 0: all can.</summary>
     public Revision CompactedRevision => _compaction.Revision;
 
+    /// <summary>Any thread may read it.</summary>
+    public LostRevisions Lost { get; set; } = LostRevisions.None;
+
     /// <summary>Whether compacted versions are still being removed.</summary>
     public bool IsCompactionWaiting => _compaction.IsRunning;
 
@@ -68,7 +71,7 @@ internal sealed class KvStore
         _recent.Keeps(CompactedRevision) ? Recent : ((ChangesQueryResult)Ask(new ChangesQuery()).Result!).View;
 
     /// <summary>The changes that are in memory. Unlike other views, this one may begin after the compacted revision.</summary>
-    internal ChangeView Recent => _recent.View(CompactedRevision, Revision);
+    internal ChangeView Recent => _recent.View(CompactedRevision, Revision) with { Lost = Lost };
 
     /// <summary>Whether a write reads the value that it replaces, for <see cref="Recent"/>, even if that value is not cached.</summary>
     internal bool LoadsPrevious { get; set; } = true;
@@ -123,6 +126,9 @@ internal sealed class KvStore
             ContinueCompaction();
         }
     }
+
+    /// <summary>Makes a later revision the newest, with no change of keys. The command must not have changed any.</summary>
+    public void SkipTo(Revision revision) => Revision = revision;
 
     /// <summary>Answers a read at the newest or an older revision.</summary>
     /// <returns>The answer, or why there is none.</returns>

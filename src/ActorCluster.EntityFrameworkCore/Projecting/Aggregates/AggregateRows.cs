@@ -86,6 +86,9 @@ internal sealed class AggregateRows<T>(DbContext db)
     public Task<int> MarkStaleAsync(long afterOffset, CancellationToken cancellation) =>
         MarkAsync(All.Where(row => EF.Property<long>(row, AggregateModel.Offset) > afterOffset), Stale, cancellation);
 
+    public Task<int> CountAfterAsync(long offset, CancellationToken cancellation) =>
+        All.CountAsync(row => EF.Property<long>(row, AggregateModel.Offset) > offset, cancellation);
+
     /// <summary>The next successful load then replaces the row, whatever it holds.</summary>
     public Task MarkParkedAsync(IEnumerable<string> keys, CancellationToken cancellation) =>
         MarkAsync(WithHashes(keys.Select(ErasureList.HashOf)), Parked, cancellation);

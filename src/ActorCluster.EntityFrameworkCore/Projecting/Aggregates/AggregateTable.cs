@@ -134,6 +134,9 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         return new AggregateRun<T>(this, new(this, writer, progress, parked));
     }
 
+    protected override async Task<string> DescribeLostAsync(long lastKept, long position, CancellationToken cancellation) =>
+        $"the log lacks changes of {await UseRowsAsync(rows => rows.CountAfterAsync(lastKept, cancellation))} of its rows";
+
     /// <summary>A row needs only what its stream still has.</summary>
     public override Task RequireEventsAsync(long from, CancellationToken cancellation) => Task.CompletedTask;
 
@@ -198,9 +201,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     /// </summary>
     private async Task<ProjectionProgress> RewindAsync(ProjectionProgress stored, CancellationToken cancellation)
     {
-        var last = (await Source.ReadEndAsync(cancellation)).LastOffset;
-        var since = TopicStart.Time(DateTimeOffset.FromUnixTimeMilliseconds((stored.PublishedAtUnixMs ?? 0) + 1));
-        var position = (await Source.FindAsync(since, cancellation))?.Offset - 1 ?? last;
+        var position = await Source.FindLastKeptAsync(stored, cancellation);
         var applied = position > 0 ? await Source.FindAsync(TopicStart.Offset(position), cancellation) : null;
         var rewound = stored with { Position = position, PublishedAtUnixMs = null, UndecidedThrough = null };
         return applied?.Offset == position ? rewound.After(applied) : rewound;

@@ -25,6 +25,12 @@ internal static class PauseCommands
         .Printing((client, parsed, cancellation) => ResumeAsync(client, parsed.GetValue(Name), cancellation));
 
     /// <summary>The line that a restore adds for a paused space.</summary>
+    /// <summary>The option with which a restore does not pause.</summary>
+    public static Option<bool> AtOnce { get; } = new("--resume") { Description = "Run automatic work at once. Default: begin paused" };
+
+    public static string[] NoteOnCluster(bool isPaused) =>
+        isPaused ? [$"The cluster begins paused. To start its {Work}: actorcluster resume"] : [];
+
     public static string[] NoteOn(SpaceSummary space) =>
         space.IsPaused ? [$"It is paused. To start its {Work}: actorcluster space resume {space.Name}"] : [];
 

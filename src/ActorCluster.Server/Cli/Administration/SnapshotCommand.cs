@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
-using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Replication.Persistence;
 using ActorCluster.Server.Cli.Security;
 using ActorCluster.Server.Terminal;
@@ -19,8 +18,6 @@ internal static class SnapshotCommand
     {
         Description = "Accept a copy of etcd's member/snap/db, which has no checksum. A wrong checksum is still refused",
     };
-
-    private static readonly Option<bool> Paused = new("--paused") { Description = "Run no automatic work until 'actorcluster resume'" };
 
     public static Command Create() =>
         new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), ClusterSecurity.AddTo(Restore()) };
@@ -141,30 +138,20 @@ internal static class SnapshotCommand
     private static Command Restore()
     {
         var data = new Option<DirectoryInfo>("--data") { Description = "The data directory of the new cluster", Required = true };
-        var bump = new Option<long>("--bump-revision")
-        {
-            Description = "Add this to the revision of the keys, so that no revision is used twice. Needs --mark-compacted",
-        };
-        var compacted = new Option<bool>("--mark-compacted")
-        {
-            Description = "Compact the keys at the new revision, so that watchers read them again. Needs --bump-revision",
-        };
         var command = new Command("restore", "Prepares an empty data directory: a new cluster there starts from the backup")
         {
-            Source, data, bump, compacted, Paused, SkipHashCheck,
+            Source, data, PauseCommands.AtOnce, SkipHashCheck,
         };
-        return command.Running((parsed, _) => (parsed.GetValue(bump) != 0) == parsed.GetValue(compacted)
-            ? RestoreAsync(parsed, parsed.GetValue(data)!, parsed.GetValue(bump))
-            : throw new FormatException("give --mark-compacted and a --bump-revision above 0 together, or neither"));
+        return command.Running((parsed, _) => RestoreAsync(parsed, parsed.GetValue(data)!));
     }
 
-    private static async Task<int> RestoreAsync(ParseResult parsed, DirectoryInfo folder, long bumpRevisions)
+    private static async Task<int> RestoreAsync(ParseResult parsed, DirectoryInfo folder)
     {
         RequireEmpty(folder);
         using var scratch = ScratchIn(Path.GetTempPath());
         var source = OpenSource(parsed, scratch);
-        var blocks = source.BumpedBy(bumpRevisions);
-        blocks = parsed.GetValue(Paused) ? PausedState.Of(blocks) : blocks;
+        var isPaused = !parsed.GetValue(PauseCommands.AtOnce);
+        var blocks = RestoredCluster.Of(source.Blocks, isPaused);
         OwnerOnly.CreateFolder(folder.FullName);
         if (!source.IsFromEtcd && DiskSpace.Of(folder.FullName) is { } disk)
         {
@@ -176,18 +163,9 @@ internal static class SnapshotCommand
             stop => RestoreFolder.WriteAsync(folder.FullName, blocks, done => progress.Show(done, source.Bytes), stop)));
         PrintoutOf(restored with { IsFromEtcd = source.IsFromEtcd }).Print();
         Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted. " : "")
-            + $"On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
-        if (bumpRevisions != 0)
-        {
-            Stdio.Out.WriteLine("The history of the keys is compacted: read models over keys get only the latest version of each.");
-        }
-
-        if (parsed.GetValue(Paused))
-        {
-            Stdio.Out.WriteLine("The cluster is paused until 'actorcluster resume'. Give --paused on each machine.");
-        }
-
+            + "On several machines, run the same command with the same file on each.");
         Stdio.Out.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");
+        Array.ForEach(PauseCommands.NoteOnCluster(isPaused), Stdio.Out.WriteLine);
         return ExitCodes.Ok;
     }
 

@@ -14,17 +14,6 @@ namespace ActorCluster.Server.Cli.Administration;
 internal static class SpaceRecoveryCommands
 {
     private static readonly Argument<string> Name = new("name") { Description = "The space" };
-    private static readonly Option<long> Bump = new("--bump-revision")
-    {
-        Description = "Add this to the revision of the keys and compact them there, so that no revision is used twice",
-    };
-
-    private static readonly Option<bool> Paused = new("--paused")
-    {
-        Description = "Run no automatic work until 'space resume'. The default for a copy of a space that exists",
-    };
-
-    private static readonly Option<bool> Resume = new("--resume") { Description = "Run its automatic work at once, even as a copy" };
     private static readonly Option<bool> Replace =
         new("--replace") { Description = "Replace the space if it exists. Its data is put aside" };
     private static readonly Option<int?> Replicas = new("--replicas") { Description = "3 or 5. Default: as in the replaced space, else 3" };
@@ -47,7 +36,7 @@ internal static class SpaceRecoveryCommands
         var from = EventOptions.Text("--from-space", "The space's name in the backup, if that is another one");
         var command = new Command("restore", "Restores one space from a backup into the running cluster")
         {
-            Name, file, from, Replace, Replicas, Quota, RateOptions.Writes, RateOptions.Bytes, Paused, Resume, Bump, Gone, Confirmation.Yes,
+            Name, file, from, Replace, Replicas, Quota, RateOptions.Writes, RateOptions.Bytes, PauseCommands.AtOnce, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -57,7 +46,7 @@ internal static class SpaceRecoveryCommands
             source.Warnings.ToList().ForEach(Warn);
             var asked = parsed.GetValue(from) ?? (source.IsFromEtcd ? Space.Default : null);
             var chosen = SpaceExtract.Choose(source.Spaces, asked, name, parsed.GetValue(Replace));
-            var options = ConfirmedOptions(parsed, name, chosen, PauseIn(parsed), parsed.GetValue(Bump));
+            var options = ConfirmedOptions(parsed, name, chosen);
             var space = await SendAsync(source, chosen, body => new SpacesClient(client).RestoreAsync(name, body, options, cancellation));
             return new Printout(
                 new { space.Name, space.Nodes, space.IsPaused },
@@ -65,7 +54,7 @@ internal static class SpaceRecoveryCommands
         });
     }
 
-    public static SpaceRestoreOptions ConfirmedOptions(ParseResult parsed, string name, string original, bool? isPaused, long bumpRevision)
+    public static SpaceRestoreOptions ConfirmedOptions(ParseResult parsed, string name, string original)
     {
         var options = new SpaceRestoreOptions
         {
@@ -73,11 +62,10 @@ internal static class SpaceRecoveryCommands
             ExtractOf = original,
             GoneNodes = GoneIn(parsed),
             Replace = parsed.GetValue(Replace),
-            Paused = isPaused,
+            Paused = !parsed.GetValue(PauseCommands.AtOnce),
             Replicas = parsed.GetValue(Replicas),
             QuotaBytes = parsed.Size(Quota),
             RateLimit = RateOptions.LimitIn(parsed),
-            BumpRevision = bumpRevision,
         };
         if (options.Replace && Confirmation.IsNeeded(parsed))
         {
@@ -92,7 +80,7 @@ internal static class SpaceRecoveryCommands
         var dryRun = new Option<bool>("--dry-run") { Description = "Only say what may be lost" };
         var command = new Command("rebuild", "Rebuilds a space that has lost its majority for good from a surviving replica")
         {
-            Name, dryRun, Bump, Gone, Confirmation.Yes,
+            Name, dryRun, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -104,20 +92,13 @@ internal static class SpaceRecoveryCommands
                 Confirmation.Require(name, Describe(expected, "would be"));
             }
 
-            var result = await spaces.RebuildAsync(name, parsed.GetValue(dryRun), parsed.GetValue(Bump), GoneIn(parsed), cancellation);
+            var result = await spaces.RebuildAsync(name, parsed.GetValue(dryRun), GoneIn(parsed), cancellation);
             return new Printout(result, Describe(result, parsed.GetValue(dryRun) ? "would be" : "is"));
 
             IEnumerable<string> Describe(SpaceRebuild rebuild, string verb) =>
                 [$"space {name} {verb} rebuilt from its replica at {rebuild.Survivor}", .. rebuild.Warnings.Select(text => $"- {text}")];
         });
     }
-
-    private static bool? PauseIn(ParseResult parsed) => (parsed.GetValue(Paused), parsed.GetValue(Resume)) switch
-    {
-        (true, true) => throw new FormatException("give --paused or --resume, not both"),
-        (false, false) => null,
-        var (isPaused, _) => isPaused,
-    };
 
     private static void Warn(string text) => Stdio.Error.WriteLine($"warning: {PlainText.OneLine(text)}");
 

@@ -4,7 +4,6 @@ using ActorCluster.Archive.Standby;
 using ActorCluster.Archive.Succession;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
-using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.Server.Cli.Administration;
 using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Cli.Events;
@@ -23,13 +22,9 @@ internal static class ArchiveRestoreCommands
         new("--data") { Description = "The data directory of the new cluster", Required = true };
     private static readonly Option<string?> Time = TimeOption("--time", "The time to restore, like 2027-01-04T06:30:00Z. Default: the end");
     private static readonly Option<long?> Index = new("--index") { Description = "The last entry; for a cluster, of the default space" };
-    private static readonly Option<bool> Resume = new("--resume") { Description = "Run automatic work at once. Default: start paused" };
+    private static readonly Option<bool> Resume = PauseCommands.AtOnce;
     private static readonly Option<bool> Partial =
         new("--partial") { Description = "Accept an earlier state or a missing space if the archive lacks that point" };
-    private static readonly Option<long?> Bump = new("--bump-revision")
-    {
-        Description = "Add this to the revision of the keys and compact them. Default: a billion; 0 for a copy under another name",
-    };
 
     private static readonly Option<string?> ErasuresOf = new("--erasures-of")
     {
@@ -44,7 +39,7 @@ internal static class ArchiveRestoreCommands
             Description = "End the present production, and let the new cluster take its place. Default: a drill",
         };
         var command = CommandOf(
-            "restore", "Prepares an empty data directory with the cluster as it was", Data, Time, Index, Resume, Bump, Partial, ErasuresOf,
+            "restore", "Prepares an empty data directory with the cluster as it was", Data, Time, Index, Resume, Partial, ErasuresOf,
             Scratch, production, Confirmation.Yes);
         return command.Offline(async (parsed, stop) =>
         {
@@ -80,7 +75,7 @@ internal static class ArchiveRestoreCommands
     {
         var folder = new Option<DirectoryInfo?>("--folder") { Description = "The standby's folder. Without it, all data is downloaded" };
         var command = CommandOf(
-            "promote", "Ends the primary's history, and prepares a data directory with its last state", Data, folder, Resume, Bump, Partial,
+            "promote", "Ends the primary's history, and prepares a data directory with its last state", Data, folder, Resume, Partial,
             ErasuresOf, Scratch, Confirmation.Yes);
         return command.Offline(async (parsed, stop) =>
         {
@@ -121,7 +116,7 @@ internal static class ArchiveRestoreCommands
         var from = EventOptions.Text("--from-space", "The space's name in the archive, if that is another one");
         var command = CommandOf(
             "restore-space", "Restores one space as it was into the running cluster",
-            [from, Time, Index, Resume, Bump, Partial, ErasuresOf, Scratch, .. SpaceRecoveryCommands.TargetOptions]);
+            [from, Time, Index, Resume, Partial, ErasuresOf, Scratch, .. SpaceRecoveryCommands.TargetOptions]);
         command.Arguments.Add(name);
         return command.Printing((client, parsed, _) => Interruption.AllowCleanupAsync(async stop =>
         {
@@ -132,17 +127,11 @@ internal static class ArchiveRestoreCommands
             await ProductionCommand.RequireNoRivalAsync(listed, listed.Cluster().Id, stop);
             var catalog = listed.At(point);
             var history = catalog.Space(parsed.GetValue(from) ?? target, point);
-            var bump = BumpIn(parsed) ?? (history.Space == target ? ArchiveRestore.DefaultBump : 0);
-            var options = SpaceRecoveryCommands.ConfirmedOptions(parsed, target, history.Space, !parsed.GetValue(Resume), bump);
+            var options = SpaceRecoveryCommands.ConfirmedOptions(parsed, target, history.Space);
             return await parsed.WithScratchAsync(Path.GetTempPath(), async tools =>
             {
                 var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
                 using var replayed = await restore.SpaceAsync(history, point);
-                if (bump > 0)
-                {
-                    replayed.RenewWebhookIds();
-                }
-
                 var source = new RestoreSource(replayed.State.Revision.Value, null, 0, "", BackupWriter.BlocksOf(replayed.State));
                 var space = await SpaceRecoveryCommands.SendAsync(
                     source, Core.Spaces.Space.Default, body => new SpacesClient(client).RestoreAsync(target, body, options, stop));
@@ -156,7 +145,6 @@ internal static class ArchiveRestoreCommands
     /// <summary>Checks the arguments too, because a promotion cannot be undone.</summary>
     private static void PrepareFolder(ParseResult parsed, ArchiveCatalog catalog)
     {
-        BumpIn(parsed);
         CopiesIn(parsed, catalog);
         if (catalog.Cluster() is var cluster && catalog.Chosen is { IsDefault: false } chosen)
         {
@@ -181,8 +169,7 @@ internal static class ArchiveRestoreCommands
             {
                 var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
                 var progress = new ProgressLines("restored");
-                var bump = BumpIn(parsed) ?? ArchiveRestore.DefaultBump;
-                var backup = RestoreSource.Of(await restore.ClusterAsync(point, isPaused, bump, blocks =>
+                var backup = RestoreSource.Of(await restore.ClusterAsync(point, isPaused, blocks =>
                     RestoreFolder.WriteAsync(folder.FullName, blocks, progress.Show, stop)));
                 if (takeOver is not null)
                 {
@@ -197,7 +184,7 @@ internal static class ArchiveRestoreCommands
                         $"revision {backup.Revision}, checksum {backup.Checksum}",
                         "On several machines, run the same command on each, or copy the directory. The checksums must be equal.",
                         $"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}",
-                        isPaused ? "The cluster is paused until 'actorcluster resume'." : "The cluster runs its automatic work at once.",
+                        .. PauseCommands.NoteOnCluster(isPaused),
                         takeOver is null
                             ? "It is a copy, and not the archive's production: see 'archive restore --production' and 'set-production'."
                             : "It becomes the archive's production when it has uploaded its first bases.",
@@ -225,10 +212,6 @@ internal static class ArchiveRestoreCommands
             ? throw new FormatException($"--time {point} is in the future: leave it out to restore the archive's end")
             : point;
     }
-
-    private static long? BumpIn(ParseResult parsed) => parsed.GetValue(Bump) is < 0 or > RevisionBump.MaxRevision / 2
-        ? throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision / 2}")
-        : parsed.GetValue(Bump);
 
     private static string[]? CopiesIn(ParseResult parsed, ArchiveCatalog catalog)
     {

@@ -39,6 +39,8 @@ internal static class GroupCommand
             .Calling((cluster, parsed) => cluster.Topics.PauseGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "paused"),
         new Command("resume", "Resumes a group's deliveries") { Topic, Group }
             .Calling((cluster, parsed) => cluster.Topics.ResumeGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "resumed"),
+        new Command("dismiss", "Resets a group's count of missed events, and so ends their warning") { Topic, Group }
+            .Calling((cluster, parsed) => cluster.Topics.DismissMissedAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "dismissed"),
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
             .Calling((cluster, parsed) => cluster.Topics.DeleteGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "deleted"),

@@ -63,7 +63,7 @@ internal sealed class CounterWriter(ClusterCalls client) : Writer(client)
 
     protected override async Task<bool> WriteAsync()
     {
-        await new SharedClient(Client).Counter(Counter).IncrementAsync();
+        await new SharedClient(Client).Counter(Counter).IncrementAsync(1, SharedLevel.One);
         return true;
     }
 }

@@ -61,7 +61,7 @@ internal sealed class ScheduledBackups(IReplica log, ReplicaGroup group, SideDat
         }
 
         var writer = await draft.BeginAsync(group.ClusterId);
-        await BackupWriter.WriteAsync(log, writer.WriteAsync, side.Records, writer.AddAsync);
+        await BackupWriter.WriteAsync(log, writer.WriteAsync, side.Records, writer.AddAsync, group.Ancestry);
         return new(await writer.CompleteAsync(), writer.Beginning.Applied.Index, [.. side.MissingSpaces.Select(space => space.Name)]);
     }
 

@@ -40,6 +40,7 @@ internal sealed class StatusFeature : ServedFeature
             new HealthApi(replica.Group, replica.Alarms, ReadinessOf(replica))));
         StatusApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
             new StatusApi(replica.Status, replica.Group, replica.Metrics, replica.QueryService, replica.Breakers, replica.Gate)));
+        AncestryApi.Declare(routes.Http(RouteScope.Cluster, root => new AncestryApi(root, root.Group)));
         HealthService.Declare(routes.Grpc(
             RouteScope.Cluster, "grpc.health.v1.Health",
             replica => new HealthService(replica.Group, replica.WhenServing, ReadinessOf(replica).Objection),

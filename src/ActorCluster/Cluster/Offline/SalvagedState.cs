@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Journal;
 using ActorCluster.Journal.Marked;
 using ActorCluster.Journal.Moving;
@@ -61,6 +62,11 @@ internal static class SalvagedState
             {
                 throw new FormatException($"entry {entry.Id} needs a later release of this program ({unknown})");
             }
+        }
+
+        if (journal?.KnownPeers.ClusterId is > 0 and var clusterId)
+        {
+            Ancestry.Keep(state.Context.Store, clusterId);
         }
 
         ReportLostEvents(state, onLoss);

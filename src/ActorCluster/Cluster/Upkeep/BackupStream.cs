@@ -55,7 +55,7 @@ internal sealed class BackupStream(
                 stalled.CancelAfter(LongestStall);
                 await responseStream.WriteAsync(new() { Blob = blob, Version = KvRequests.EtcdVersion, Warning = warning }, stalled.Token);
             }
-        }, side.Records);
+        }, side.Records, ancestry: group.Ancestry);
 
         if (side.MissingSpaces.Count > 0)
         {

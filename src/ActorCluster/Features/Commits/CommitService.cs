@@ -22,6 +22,8 @@ internal sealed class CommitService(
     /// <summary>Null without an archive.</summary>
     public ArchiveSettings? Archive { get; init; }
 
+    public DerivedCopies? Copies { get; init; }
+
     /// <param name="commit">The commit, which is left as it is.</param>
     /// <param name="logId">The log whose cached states the conditions can confirm; 0 for none.</param>
     /// <param name="cancellation">Ends the wait.</param>
@@ -85,6 +87,9 @@ internal sealed class CommitService(
         PurgedWorkflows = { result.PurgedWorkflows },
         RemainingTopics = { result.Remains.Topics },
         RemainingSagas = { result.Remains.Sagas },
+        RemainingReadModels = { Copies?.ReadModelsOf(result.Topic) ?? [] },
+        RemainingProjections = { Copies?.ProjectionsOf(result.Topic) ?? [] },
+        HasScheduledBackups = Copies?.HasScheduledBackups == true,
         HasKeyWrites = result.Remains.HasKeyWrites,
         ArchivedUntilUnixMs = (time.GetUtcNow().ToUnixTimeMilliseconds() + Archive?.KeepsErasedMs) ?? 0,
     };

@@ -1,9 +1,11 @@
 using ActorCluster.ActorStores;
+using ActorCluster.AppTables;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events;
 using ActorCluster.Http;
 using ActorCluster.Legacy.Commits;
+using ActorCluster.ReadModels;
 using ActorCluster.Routing;
 using ActorCluster.Sagas;
 using ActorCluster.Serving;
@@ -39,6 +41,7 @@ internal sealed class CommitsFeature : ServedFeature
         replica.WorkflowService.Time)
     {
         Archive = replica.Node.Settings.Archive,
+        Copies = new(replica.DeclaredModels, () => replica.KnownTables) { HasScheduledBackups = replica.Node.Settings.Backups is not null },
     };
 
     private static CommandsApi CommandsOf(Replica replica) =>

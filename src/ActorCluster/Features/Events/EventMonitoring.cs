@@ -8,6 +8,8 @@ namespace ActorCluster.Events;
 /// <summary>The metrics of consumer groups, and their lines in the dashboard.</summary>
 internal static class EventMonitoring
 {
+    private const int MaxGroupsNamed = 5;
+
     public static IEnumerable<Metric> Metrics(NodeView view, KafkaUpkeep kafka) =>
     [
         Gauges("consumer_group.lag", "{event}", "Events after a group's position, including those settled out of order.",
@@ -15,7 +17,20 @@ internal static class EventMonitoring
         Gauges("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.",
             () => view.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.DeadLetters)) ?? [],
             "topic", "group"),
+        Gauges("consumer_group.missed", "{event}", "Events that were removed before a group had handled them, until that is dismissed.",
+            () => view.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.Missed)) ?? [], "topic", "group"),
     ];
+
+    public static IEnumerable<string> MissedWarnings(NodeView view, bool withCauses)
+    {
+        var groups = view.Counts?.GroupPositions().Where(each => each.Missed > 0).OrderBy(each => (each.Topic, each.Group)).ToList();
+        if (groups is [_, ..])
+        {
+            var named = groups.Take(MaxGroupsNamed).Select(each => $"{each.Missed} of {each.Topic} for {each.Group}");
+            yield return $"{PlainText.Count(groups.Count, "group has", "groups have")} missed events that were removed too early"
+                + $"{(withCauses ? $" ({string.Join(", ", named)})" : "")}: check the retention, and run 'actorcluster group dismiss'";
+        }
+    }
 
     public static IEnumerable<GroupPosition> GroupsShownTo(Viewer viewer, NodeView view) =>
         view.Counts?.GroupPositions().Where(each => viewer.MayRead($"+topics/{each.Topic}")) ?? [];

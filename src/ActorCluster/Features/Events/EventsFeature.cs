@@ -49,7 +49,8 @@ internal sealed class EventsFeature : ServedFeature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        Concerns(replica).Select(warning => warning.Text).Concat(replica.Services.Get<BlockedTopics>().Warnings(withCauses));
+        Concerns(replica).Select(warning => warning.Text).Concat(replica.Services.Get<BlockedTopics>().Warnings(withCauses))
+            .Concat(EventMonitoring.MissedWarnings(replica.View, withCauses));
 
     public override IEnumerable<Concern> Concerns(Replica replica) =>
         replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();
@@ -79,7 +80,8 @@ internal sealed class EventsFeature : ServedFeature
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 
-    private static StreamsApi StreamsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Events);
+    private static StreamsApi StreamsOf(Replica replica) =>
+        new(replica, replica.TopicService, replica.Settings.Events) { Pause = replica.Pause };
 }
 
 internal static class EventServices

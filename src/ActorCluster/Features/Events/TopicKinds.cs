@@ -53,6 +53,7 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<Publish>(LogKind.ExtendedPublish, block => PublishCoding.Decode(block), CostOf),
         new HandCodedKind<AcceptLoss>(LogKind.AcceptLoss, AcceptLoss.Decode, _ => FreesSpace),
         new HandCodedKind<PauseGroup>(LogKind.PauseGroup, PauseGroup.Decode, CostOf),
+        new HandCodedKind<DismissMissed>(LogKind.DismissMissed, DismissMissed.Decode, CostOf),
         new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamEnd, RequireStreamVersion.DecodeWithOffset, _ => StoresNothing),
@@ -129,7 +130,7 @@ internal sealed class TopicKinds : IOperationSet
                 EventWeights.Member + (EventWeights.Unsettled * (counts.FindGroup(change.Topic, receive.Group)?.NextScan ?? 0))),
         },
         RedriveGroup redrive => redrive.Discard ? FreesSpace : Setup,
-        PauseGroup or SeekGroup or LeaveGroup => StoresNothing,
+        PauseGroup or DismissMissed or SeekGroup or LeaveGroup => StoresNothing,
         SettleEvents or MaintainTopic or DeleteTopic or DeleteGroup => FreesSpace,
         _ => throw Undeclared(change),
     };

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Keys;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -15,10 +16,14 @@ internal sealed class KeyCompaction(IReplica replica, long keep)
 
     private long _compacted;
 
+    /// <summary>These do not count as kept.</summary>
+    public Func<LostRevisions> Lost { get; init; } = () => LostRevisions.None;
+
     public async Task RunOnceAsync(CancellationToken cancellation)
     {
         var one = new RangeQuery(new ReadRange(new KeyRange("a"u8.ToArray(), default)) { CountOnly = true });
-        var to = (await replica.ReadAsync(one, Consistency.Local, cancellation)).Revision - keep;
+        var newest = (await replica.ReadAsync(one, Consistency.Local, cancellation)).Revision;
+        var to = Lost().CountBack(new(newest), keep);
         if (to > _compacted + (keep / 4))
         {
             var answer = await replica.ExecuteAsync(CommandBytes.Compact(to), cancellation);

@@ -4,6 +4,7 @@ using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Core.Storage;
 using ActorCluster.Kv;
 using static ActorCluster.Operations.OperationCost;
@@ -37,6 +38,7 @@ internal sealed class KeyKinds : IOperationSet
             LogKind.LongTxn, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue }, CostOf),
         new ProtobufKind<Proto.TxnRequest, RequireKeys>(
             LogKind.RequireKeys, txn => new(KvTranslation.ToCore(txn).Compares), _ => StoresNothing),
+        new HandCodedKind<RaiseRevision>(LogKind.RaiseRevision, RaiseRevision.Decode, _ => StoresNothing),
         new ProtobufKind<Proto.CompactionRequest, Compact>(LogKind.Compact, KvTranslation.ToCore, _ => FreesSpace),
         new ProtobufKind<Proto.AlarmRequest, SetAlarm>(
             LogKind.Alarm,

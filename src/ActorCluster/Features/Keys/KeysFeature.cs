@@ -16,9 +16,14 @@ internal sealed class KeysFeature : ServedFeature
     public override void Start(Replica replica)
     {
         replica.Services.Add(new KeyLeases(replica, replica.View.LeaseDeadlines, replica.Time));
+        replica.Background.Add(new("the raise of the revision after a restore", TaskRole.LeaderEvenIfPaused, async cancellation =>
+        {
+            await replica.Log.Admission.Revisions.RaiseAsync(cancellation);
+            return NextRun.WhenWoken;
+        }));
         if (replica.Settings.Keys.KeepRevisions is > 0 and var kept)
         {
-            var compaction = new KeyCompaction(replica, kept);
+            var compaction = new KeyCompaction(replica, kept) { Lost = () => replica.View.KeyFeed.Latest.Lost };
             replica.Background.Add(
                 BackgroundTask.Every(KeyCompaction.Interval, "the compaction of keys", TaskRole.Leader, compaction.RunOnceAsync));
         }

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Machine;
 using ActorCluster.ReadModels.Controls;
 using ActorCluster.ReadModels.Projecting;
@@ -30,6 +31,7 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         if (models.Count > 0)
         {
             LogScope.Of(Context).Events.Subscribe(Self, typeof(TopicAdvanced));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(StreamsErased));
         }
 
         if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
@@ -54,6 +56,9 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         {
             case TopicAdvanced advanced:
                 Wake(SourceKind.Topic, advanced.Topic);
+                break;
+            case StreamsErased erased:
+                Wake(SourceKind.Topic, erased.Topic);
                 break;
             case SagaTouched or Contracts.StateReplaced:
                 Wake(SourceKind.Sagas, null);

@@ -21,7 +21,9 @@ namespace ActorCluster.Services;
 /// <param name="peers">All other nodes. One that misses a report gets the next one.</param>
 /// <param name="tables">Takes the reports of tables.</param>
 /// <param name="hasLeader">Whether this node knows a leader.</param>
-internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls peers, BoardSharing tables, Func<bool> hasLeader)
+/// <param name="pause">The default replica's.</param>
+internal sealed class ReportsApi(
+    ServiceBoard board, ServiceLog log, IPeerCalls peers, BoardSharing tables, Func<bool> hasLeader, PauseView pause)
 {
     public static readonly Question<ReportedInstance, object> Question = new("actorcluster-services", TimeSpan.FromSeconds(1));
 
@@ -97,7 +99,9 @@ internal sealed class ReportsApi(ServiceBoard board, ServiceLog log, IPeerCalls 
         }
 
         var expired = board.InstancesOf(instance.Service).Where(each => each.HasExpired).Select(each => each.Id).ToArray();
-        var accepted = new InstanceAccepted([.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance), Format);
+        var accepted = new InstanceAccepted(
+            [.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance), Format,
+            pause.Covers(report.Space ?? Core.Spaces.Space.Default));
         await HttpReplies.WriteAsync(context, accepted);
     }
 

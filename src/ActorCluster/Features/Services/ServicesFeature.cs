@@ -36,7 +36,7 @@ internal sealed class ServicesFeature : ServedFeature
     public override void Declare(RouteTable routes)
     {
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
-            new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader)));
+            new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader, root.Pause)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
         ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(replica.ServiceLog)));
         ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(root.ServiceLog)));

@@ -70,7 +70,7 @@ public sealed class ActorClusterTestHost : IAsyncDisposable
         {
             if (backup is not null)
             {
-                Services.GetRequiredService<TestSettings>().BeginWith(backup);
+                await Services.GetRequiredService<TestSettings>().BeginWithAsync(backup).ConfigureAwait(false);
             }
 
             await Task.Run(() => host.StartAsync(cancellation), cancellation).ConfigureAwait(false);

@@ -40,7 +40,12 @@ internal sealed class TestSettings : IDisposable
     }
 
     /// <summary>Makes the node found its cluster with a backup. Call it before the node starts.</summary>
-    public void BeginWith(byte[] backup) => File.WriteAllBytes(Path.Combine(_folder.FullName, BackupFile.RestoreName), backup);
+    public async Task BeginWithAsync(byte[] backup)
+    {
+        var saved = Path.Combine(_folder.FullName, "saved.backup");
+        await File.WriteAllBytesAsync(saved, backup);
+        await RestoreFolder.WriteAsync(_folder.FullName, RestoredCluster.Of(new BackupFile(saved).Blocks(), isPaused: false));
+    }
 
     public void Dispose() => DiskNames.DeleteFolder(_folder.FullName);
 }

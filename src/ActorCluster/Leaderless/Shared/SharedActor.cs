@@ -47,6 +47,13 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         Writer self;
         try
         {
+            if (_parts is { IsMissing: true, KnowsMembers: true, HasOtherMembers: false }
+                && !_parts.AdmitLoss($"{_parts.File} lacks all writes of shared data"))
+            {
+                _failure = $"{_parts.File} was deleted or emptied";
+                return;
+            }
+
             if (_parts.IsMissing)
             {
                 _log.Error("{0} was deleted or emptied. Writes that no other member has are lost.", _parts.File);

@@ -104,7 +104,7 @@ internal sealed class SharedApi(SharedData shared)
 
     private static async Task ReadAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> read)
     {
-        var answer = await read(DemandOf(context));
+        var answer = await read(DemandOf(context, SharedLevel.One));
         if (!answer.IsReached)
         {
             throw new ReadUnavailableException(
@@ -116,7 +116,7 @@ internal sealed class SharedApi(SharedData shared)
 
     private static async Task WriteAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> write)
     {
-        var answer = await write(DemandOf(context));
+        var answer = await write(DemandOf(context, SharedLevel.Majority));
         if (answer.IsReached)
         {
             await HttpReplies.WriteAsync(context, new { value = answer.Value, proof = ProofOf(answer) });
@@ -125,15 +125,17 @@ internal sealed class SharedApi(SharedData shared)
 
         var note = $"only {Names(answer)} of {answer.Members} members confirmed it in time: "
             + "it is kept there and will spread; do not repeat it";
-        await HttpReplies.WriteAsync(context, new { value = answer.Value, note, proof = ProofOf(answer) }, StatusCodes.Status202Accepted);
+        await (context.Request.Query["level"].ToString().Length == 0
+            ? HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, Client.ErrorCodes.OutcomeUnknown, note)
+            : HttpReplies.WriteAsync(context, new { value = answer.Value, note, proof = ProofOf(answer) }, StatusCodes.Status202Accepted));
     }
 
-    private static SharedDemand DemandOf(HttpContext context)
+    private static SharedDemand DemandOf(HttpContext context, SharedLevel usual)
     {
         QueryParameters.AllowOnly(context, "level", "within");
         var (level, within) = (context.Request.Query["level"].ToString(), context.Request.Query["within"].ToString());
         return new SharedDemand(
-            level.Length == 0 ? SharedLevel.One
+            level.Length == 0 ? usual
                 : Words.Find<SharedLevel>(level) ?? throw new BadRequestException($"level={level}: it must be one, majority or all"),
             within.Length == 0 ? null : ReadHeaders.Duration(within) ?? throw new BadRequestException($"within={within}: it must be a time such as 500ms or 2s"));
     }

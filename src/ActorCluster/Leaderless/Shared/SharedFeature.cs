@@ -18,6 +18,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
         if (replica.IsDefault)
         {
             var parts = replica.Services.Add(new SharedParts(replica.Settings, () => replica.Members, () => replica.View.MemberId));
+            parts.AdmitLoss = replica.Log.Losses.Admit;
             var gate = replica.Scope.ActorOf(Props.Create<SharedGate>(parts, replica.View.Heap), SharedGate.Name);
             replica.Node.Services.Add(new SharedData(
                 replica.Settings.Shared, replica.Settings.Requests.Timeout, replica.System, gate,

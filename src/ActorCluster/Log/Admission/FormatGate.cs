@@ -49,6 +49,9 @@ internal sealed class FormatGate(
     /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
     public IReadOnlyList<NodeId> Unsupported => HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
 
+    /// <summary>Whether a member has answered that it holds the format, or does not know the latest one.</summary>
+    public bool HasMemberBehind => Array.Exists(MembersBelow(LogFormat.Known), _answers.ContainsKey);
+
     /// <summary>The format that the data has or gets by itself, and the members that keep it there, by their last answers.</summary>
     public FormatStatus Status
     {

@@ -50,6 +50,8 @@ internal sealed class LogAdmission
     /// <summary>Null in the default space.</summary>
     public PauseGate? Pauses { get; init; }
 
+    public required RevisionGate Revisions { get; init; }
+
     public WriteFence? Fence { get; init; }
 
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
@@ -74,14 +76,23 @@ internal sealed class LogAdmission
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token)
     {
-        var isOpen = Formats.IsOpenFor(command) && Pauses is not { IsOpen: false };
+        var isOpen = Formats.IsOpenFor(command) && Pauses is not { IsOpen: false } && Revisions.IsOpen;
         return isOpen ? _audit.SubmitAsync(command, token) : AgreeFirstAsync(command, token);
     }
 
     private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token)
     {
-        var refusal = Pauses is { IsOpen: false } ? await Pauses.AdmitAsync(token) : null;
-        return refusal ?? await Formats.AdmitAsync(command, token) ?? await _audit.SubmitAsync(command, token);
+        try
+        {
+            await (Pauses is { IsOpen: false } ? Pauses.CopyAsync(token) : Task.CompletedTask);
+            await (Revisions.IsOpen ? Task.CompletedTask : Revisions.RaiseAsync(token));
+        }
+        catch (ReadUnavailableException cause)
+        {
+            return Failures.Of(Failure.Types.Code.Unavailable, cause.Message);
+        }
+
+        return await Formats.AdmitAsync(command, token) ?? await _audit.SubmitAsync(command, token);
     }
 
     /// <summary>An ended cluster must still pause itself, and a held one must still archive itself.</summary>

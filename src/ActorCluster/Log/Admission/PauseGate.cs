@@ -36,18 +36,4 @@ internal sealed class PauseGate(PauseView pause, IReplica defaultLog, FormatGate
             throw new ReadUnavailableException($"nothing was applied: the space could not record its pause ({failure.Code})");
         }
     }
-
-    /// <returns>The refusal; null if a command may enter the log.</returns>
-    public async Task<Answer?> AdmitAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await CopyAsync(cancellation);
-            return null;
-        }
-        catch (ReadUnavailableException cause)
-        {
-            return Failures.Of(Failure.Types.Code.Unavailable, cause.Message);
-        }
-    }
 }

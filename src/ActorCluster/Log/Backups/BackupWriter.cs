@@ -11,13 +11,16 @@ internal static class BackupWriter
     /// <param name="write">Takes each block and side record, then the padding, and then the checksum.</param>
     /// <param name="side">The data beside the log.</param>
     /// <param name="detach">If set, the blocks only name their batches. This takes each batch before its block, and may read it.</param>
+    /// <param name="ancestry">See <see cref="ReplicaGroup.Ancestry"/>.</param>
     public static async Task WriteAsync(
         IReplica replica,
         Func<ReadOnlyMemory<byte>, Task> write,
         IAsyncEnumerable<SideRecord>? side = null,
-        Func<DetachedBatch, Task>? detach = null)
+        Func<DetachedBatch, Task>? detach = null,
+        ulong? ancestry = null)
     {
-        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached, Compress = Lz4Length };
+        var batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached;
+        var copy = new StateCopy { Batches = batches, Compress = Lz4Length, Ancestry = ancestry };
         try
         {
             await WriteAsync(NextAsync, write, side, detach);

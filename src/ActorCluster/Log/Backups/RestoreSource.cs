@@ -1,7 +1,6 @@
 using ActorCluster.Backups.Etcd;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Machine;
-using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.ObjectStores;
 using ActorCluster.Store;
 
@@ -21,8 +20,6 @@ internal sealed record RestoreSource(
     public BackupSpaces Spaces { get; private init; } = BackupSpaces.In([]);
 
     public IReadOnlyList<string> Warnings { get; private init; } = [];
-
-    private IEnumerable<ReadOnlyMemory<byte>> SideBlocks => IsFromEtcd ? [] : Blocks.Where(SideRecord.IsOne);
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
@@ -64,33 +61,6 @@ internal sealed record RestoreSource(
     /// <summary>The log format of the state; 0 before the members' first agreement.</summary>
     /// <exception cref="FormatException">This release does not know it.</exception>
     public int ReadFormat() => FormatCursor.Find(Blocks.TakeWhile(block => !SideRecord.IsOne(block)));
-
-    /// <summary>The state with its revision raised and all earlier revisions compacted; for 0, the unchanged state.</summary>
-    /// <exception cref="FormatException">The amount is negative or too large.</exception>
-    public IEnumerable<ReadOnlyMemory<byte>> BumpedBy(long revisions) => revisions switch
-    {
-        0 => Blocks,
-        > 0 when revisions <= RevisionBump.MaxRevision - Revision =>
-            RevisionBump.Apply(Blocks.Where(block => !SideRecord.IsOne(block)), new(Revision + revisions))
-                .Concat(SideBlocksBumpedBy(revisions)),
-        _ => throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision - Revision}"),
-    };
-
-    /// <summary>A space's revision is raised when a node extracts its backup.</summary>
-    private IEnumerable<ReadOnlyMemory<byte>> SideBlocksBumpedBy(long revisions)
-    {
-        var hasSpaces = false;
-        foreach (var block in SideBlocks)
-        {
-            hasSpaces |= (SideKind)block.Span[0] == SideKind.Space;
-            yield return block;
-        }
-
-        if (hasSpaces)
-        {
-            yield return new SideRecord(SideKind.SpaceBump, "", revisions, default).Encode();
-        }
-    }
 
     private static RestoreSource OpenManifest(string path)
     {

@@ -14,7 +14,7 @@ namespace ActorCluster.Replicas;
 
 /// <summary>Runs a <see cref="LogRepair"/>: asks the other members for this replica's lost entries, and answers their questions.</summary>
 internal sealed class JournalRepair(
-    NodeSettings settings, IPeerCalls calls, LogActors actors, NodeFault fault, LogScope scope, TimeProvider time)
+    NodeSettings settings, IPeerCalls calls, LogActors actors, NodeFault fault, LostWrites losses, LogScope scope, TimeProvider time)
 {
     public static readonly Question<Wanted, byte[]> Entries = new("journal-repair", TimeSpan.FromSeconds(2));
 
@@ -25,9 +25,6 @@ internal sealed class JournalRepair(
 
     /// <summary>Names the lost entry for which this member waits; otherwise null.</summary>
     public string? Damage { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
-
-    /// <inheritdoc cref="AppliedMark.Loss"/>
-    public string? Loss { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Waits as long as it takes, because this member's intact entries may be the last copies.</summary>
     public async Task RunAsync(MemberMessage.JournalDamaged damaged, IActorRef journal, CancellationToken stopping)
@@ -82,14 +79,9 @@ internal sealed class JournalRepair(
     private IReadOnlyList<JournalEvent>? RebuildWithLoss(LogRepair repair)
     {
         var kept = repair.AcceptLossAfter(repair.LastRecovered);
-        if (repair.Rebuild() is not { } events)
-        {
-            return null;
-        }
-
-        Loss = AppliedMark.LossOf(kept.Index.Next, repair.Promises.Last.Index);
-        scope.Log.Error("{0}", Loss);
-        return events;
+        return repair.Rebuild() is { } events && losses.Admit(LostWrites.OfEntries(kept.Index.Next, repair.Promises.Last.Index))
+            ? events
+            : null;
     }
 
     private async Task<IReadOnlyList<JournalEvent>> FetchAsync(LogRepair repair, NodeId[] peers, CancellationToken stopping)

@@ -43,8 +43,9 @@ internal sealed class ReplicatedLog : IReplica
         {
             BytesInFlight = Requests.BytesInFlight,
         };
+        Losses = new(settings.DataDirectory, _fault, scope.Log);
         Admission = AdmissionOf(replica);
-        _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, platform.UpkeepTime);
+        _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, Losses, scope, platform.UpkeepTime);
         replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));
         Hold = new(settings.Raft, View, replica.PeerCalls, Actors, Disk, scope.System.Scheduler);
         replica.PeerCalls.Answer(JournalHold.Question, _ => Hold.OwnNeed());
@@ -66,6 +67,8 @@ internal sealed class ReplicatedLog : IReplica
 
     public AppliedMark Mark => _parts.Mark;
 
+    public LostWrites Losses { get; }
+
     public DiskReserve Disk { get; }
 
     public JournalHold Hold { get; }
@@ -86,7 +89,7 @@ internal sealed class ReplicatedLog : IReplica
 
     public IEnumerable<string> Warnings() =>
     [
-        .. new[] { _bootstrapObstacle, _repair.Loss ?? Mark.Loss, _repair.Damage }.OfType<string>(),
+        .. new[] { _bootstrapObstacle, Losses.Warning, _repair.Damage }.OfType<string>(),
         .. _setup.StartWarnings,
         .. Admission.Capacity.Warnings(),
     ];
@@ -149,7 +152,7 @@ internal sealed class ReplicatedLog : IReplica
             replica.PeerCalls,
             () => View.Counts?.AgreedFormat ?? 0,
             () => CatchUpAsync(Consistency.Linearizable, CancellationToken.None),
-            agreement => Requests.ExecuteAsync(CommandBytes.Of(node.Time.GetUtcNow(), agreement), CancellationToken.None, isStrict: true))
+            SubmitAsync)
         {
             Cluster = replica.IsDefault ? null : node.Default.Formats,
             Audit = replica.IsDefault ? new(replica.Audit, replica.Scope.Log) : null,
@@ -159,11 +162,16 @@ internal sealed class ReplicatedLog : IReplica
             () => node.Checkup.Heap?.Problem,
             _setup.QuotaBytes is { } quota ? new(View.SpaceName!, quota, View, Requests.BytesInFlight) : null,
             new(replica.Settings.Keys.QuotaBytes, Snapshots.LoadsToHeap ? Settings.HeapLimit.Bytes : null));
+        PauseGate? pauses = replica.IsDefault ? null : new(replica.Pause, node.Default.Log, formats, Requests, node.Time);
         return new(replica.Settings, View, node.Operations, Requests, formats, room, replica.Audit)
         {
             Fence = node.Fence,
-            Pauses = replica.IsDefault ? null : new(replica.Pause, node.Default.Log, formats, Requests, node.Time),
+            Pauses = pauses,
+            Revisions = new(this, View, formats, pauses, Losses, raise => SubmitAsync([raise])),
         };
+
+        Task<Answer> SubmitAsync(Machine.Wire.Operation[] operations) =>
+            Requests.ExecuteAsync(CommandBytes.Of(node.Time.GetUtcNow(), operations), CancellationToken.None, isStrict: true);
     }
 
     private MemberParts PartsOf(Replica replica)
@@ -192,6 +200,7 @@ internal sealed class ReplicatedLog : IReplica
             FreeBytes = () => Disk.FreeBytes,
             Lookup = _setup.Lookup is { } lookup ? asked => lookup(asked, stopping.Token) : null,
             RepairJournal = (damaged, journal) => _repair.RunAsync(damaged, journal, stopping.Token).Observe("a repair", scope.Log),
+            Losses = Losses,
             Mark = new AppliedMark(settings.DataDirectory, disk.OpenNote, View, scope.System.Log),
             Limits = new(platform.MaxBacklogBytes, members => besideLog.TrueForAll(feature => feature.MayAddVoter(replica, members))),
             PutSnapshotsAside = newest => disk.PutSnapshotsAside(settings, newest),

@@ -27,6 +27,11 @@ internal sealed class ReplicaGroup(NodeView view, NodeSettings settings)
     /// <inheritdoc cref="NodeView.ClusterId"/>
     public ulong RecordedClusterId => view.ClusterId;
 
+    /// <summary>
+    /// The ID of the cluster that first had this data, before any restores. Null in a named space, and until an entry is applied.
+    /// </summary>
+    public ulong? Ancestry => IsDefault && view.Counts is { HasApplied: true } counts ? counts.Ancestry ?? ClusterId : null;
+
     /// <summary>A member's ID in etcd's API. If the configuration lacks the member, the ID of an initial member of that name.</summary>
     public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
 }

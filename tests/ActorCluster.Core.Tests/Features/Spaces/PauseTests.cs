@@ -28,7 +28,8 @@ public sealed class PauseTests
     {
         Apply(new ConfigureTopic("t", TopicOptions.Default with { MaxAgeMs = maxAgeMs, MaxEvents = maxEvents, MaxBytes = maxBytes }));
         Publish();
-        _state = SnapshotProperties.Load([.. PausedState.Of(PausedState.Of(SnapshotProperties.Blocks(_state.BeginSnapshot())))]);
+        var once = RestoredState.Of(SnapshotProperties.Blocks(_state.BeginSnapshot()), pausesCluster: true);
+        _state = SnapshotProperties.Load([.. RestoredState.Of(once, pausesCluster: true)]);
 
         _nowUnixMs += 5000;
         Publish();

@@ -20,7 +20,7 @@ public sealed class BackupTests : IDisposable
         Assert.Contains("is not empty", await RunAsync(2, "restore", _file, "--data", restored.Layout.DataDirectory));
         await using (var client = new ActorClusterClient(restored.Nodes[0].Client))
         {
-            Assert.Equal(revision + 1, await client.Keys.PutAsync("later", "2"));
+            Assert.InRange(await client.Keys.PutAsync("later", "2"), revision + 1_000_000_000, long.MaxValue);
             Assert.True((await client.Registers.SetIfNewAsync("register", "1")).IsDone);
         }
 

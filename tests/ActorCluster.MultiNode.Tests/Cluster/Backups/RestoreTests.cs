@@ -1,4 +1,3 @@
-using ActorCluster.Backups;
 using ActorCluster.MultiNode.Tests.Backups.Etcd;
 using ActorCluster.MultiNode.Tests.Grpc;
 using Etcdserverpb;
@@ -19,10 +18,6 @@ public sealed class RestoreTests : IDisposable
     [Theory]
     [InlineData(32, "", "cut short")]
     [InlineData(5000, "--skip-hash-check", "cut short")]
-    [InlineData(0, "--bump-revision 5", "together")]
-    [InlineData(0, "--mark-compacted", "together")]
-    [InlineData(0, "--bump-revision -5 --mark-compacted", "--bump-revision")]
-    [InlineData(0, "--bump-revision 9223372036854775807 --mark-compacted", "must be between")]
     public async Task A_refused_restore_writes_nothing(int missingBytes, string options, string reason)
     {
         await File.WriteAllBytesAsync(Source, RecordedEtcd.Read("saved.db")[..^missingBytes]);
@@ -39,19 +34,19 @@ public sealed class RestoreTests : IDisposable
         await File.WriteAllBytesAsync(Source, RecordedEtcd.Read("saved.db"));
         Assert.Contains("revision    25", (await CommandLine.RunAsync("snapshot", "status", Source)).Output);
         await using var node = new ServedNode("n1", ServedNode.Member("n1"));
-        await FoundAsync([node], "--bump-revision", "100", "--mark-compacted");
+        await FoundAsync([node]);
         using var calls = new EtcdCalls(node.Client);
 
         var auth = new Etcdserverpb.Auth.AuthClient(calls.Channel);
         Metadata alice = [new("token", (await auth.AuthenticateAsync(new() { Name = "alice", Password = "alice-secret" })).Token)];
         var read = await calls.Kv.RangeAsync(new() { Key = Bytes("k2") }, alice);
-        Assert.Equal((125, 18), (read.Header.Revision, read.Kvs[0].ModRevision));
+        Assert.Equal(18, read.Kvs[0].ModRevision);
         var refusal = await Assert.ThrowsAsync<RpcException>(async () => await calls.Kv.PutAsync(new() { Key = Bytes("k2") }, alice));
         Assert.Equal(StatusCode.PermissionDenied, refusal.StatusCode);
     }
 
     [Fact]
-    public async Task A_bump_ends_old_watches_and_read_models_follow_the_keys()
+    public async Task Read_models_follow_the_keys_across_the_raised_revision()
     {
         const string Models = """
             actorcluster.read-models {
@@ -69,18 +64,13 @@ public sealed class RestoreTests : IDisposable
             await old.RunAsync("snapshot", "save", Source);
         }
 
-        await RestoreAsync(Data);
-        Assert.Equal(await File.ReadAllBytesAsync(Source), await File.ReadAllBytesAsync(Path.Combine(Data, BackupFile.RestoreName)));
         await using var node = new ServedNode("n1", ServedNode.Member("n1") + Models);
-        await FoundAsync([node], "--bump-revision", "5000000000", "--mark-compacted");
+        await FoundAsync([node]);
         using var calls = new EtcdCalls(node.Client);
 
-        using var stale = await calls.WatchAsync(new() { Key = Bytes("k1"), StartRevision = 13 });
-        Assert.Equal(5_000_000_003, (await NextAsync(stale.ResponseStream)).CompactRevision);
         using var fresh = await calls.WatchAsync(new() { Key = Bytes("k2") });
-        await calls.PutAsync("k2", "3");
-        Assert.Equal(5_000_000_004, (await NextAsync(fresh.ResponseStream)).Events[0].Kv.ModRevision);
-        foreach (var (table, rows) in new[] { ("now", "2,3"), ("past", "2,3"), ("sent", "9") })
+        Assert.Equal(await calls.PutAsync("k2", "3"), (await NextAsync(fresh.ResponseStream)).Events[0].Kv.ModRevision);
+        foreach (var (table, rows) in new[] { ("now", "2,3"), ("past", "1,2,3"), ("sent", "9") })
         {
             Assert.Contains($"\"{rows}\"", await node.GetAsync($"/v1/query?sql=select+group_concat(id+order+by+id)+from+{table}"));
         }

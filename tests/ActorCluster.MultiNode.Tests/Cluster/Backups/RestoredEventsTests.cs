@@ -29,7 +29,7 @@ public sealed class RestoredEventsTests
 
         await using var restored = new SpaceCluster { Count = 1, Settings = journal };
         await restored.StartAsync(
-            node => CommandLine.RunAsync("snapshot", "restore", backup, "--data", node.Folder, "--bump-revision", "9", "--mark-compacted"));
+            node => CommandLine.RunAsync("snapshot", "restore", backup, "--data", node.Folder, "--resume"));
         await restored.WhenAsync("a", SpaceState.Awake);
         await using (var file = File.OpenRead(backup))
         {

@@ -31,7 +31,7 @@ public sealed class SalvageTests
         Assert.True(saved is { ExitCode: 0 } && saved.Error.Contains("are missing"), saved.ToString());
 
         await using var next = new ServedNode("m", ServedNode.Member("m"));
-        await CommandLine.RunAsync("snapshot", "restore", Path.Combine(last.Folder, "backup"), "--data", next.Folder);
+        await CommandLine.RunAsync("snapshot", "restore", "--resume", Path.Combine(last.Folder, "backup"), "--data", next.Folder);
         await next.StartAsync();
         await next.Node.WhenServing.WaitAsync(ServedNode.Patience);
         Assert.Equal("12", (await next.RunAsync("kv", "get", "k")).Output.Trim());

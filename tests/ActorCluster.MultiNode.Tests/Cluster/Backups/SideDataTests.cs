@@ -79,7 +79,7 @@ public sealed class SideDataTests : IDisposable
         foreach (var node in nodes)
         {
             var result = await CommandLine.RunAsync(
-                "snapshot", "restore", backup, "--data", node.Folder, "--bump-revision", "9", "--mark-compacted");
+                "snapshot", "restore", backup, "--data", node.Folder, "--resume");
             Assert.True(result.ExitCode == 0, result.ToString());
         }
     }

@@ -82,7 +82,7 @@ public sealed class CutOffSpaceTests
         Assert.NotNull(await WriteAsync("stale"));
         Assert.Null(await main.InSpace("a").Keys.GetAsync("kept"));
 
-        Task ReplaceAsync() => main.Spaces.RestoreAsync("a", new MemoryStream(backup.ToArray()), new() { Replace = true });
+        Task ReplaceAsync() => main.Spaces.RestoreAsync("a", new MemoryStream(backup.ToArray()), new() { Replace = true, Paused = false });
 
         Task<Exception?> WriteAsync(string key) => Record.ExceptionAsync(() => stale.InSpace("a").Keys.PutAsync(key, ""));
     }

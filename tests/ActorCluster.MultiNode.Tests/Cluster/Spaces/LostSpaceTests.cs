@@ -53,15 +53,15 @@ public sealed class LostSpaceTests : IAsyncLifetime
         await scheduled.SaveIfDueAsync();
         Assert.EndsWith("spaces: lost", scheduled.Warnings(withCauses: true).Single());
         var manifest = Directory.GetFiles(folder, "*.manifest", SearchOption.AllDirectories).Single();
-        Assert.Contains("earlier backup", (await RunAsync(2, "space", "restore", "lost", manifest, "--replace")).Error);
+        Assert.Contains("earlier backup", (await RunAsync(2, "space", "restore", "--resume", "lost", manifest, "--replace")).Error);
 
         await using var restored = new ServedNode("m", ServedNode.Member("m"));
-        await MemberCommands.ToolAsync(0, "snapshot", "restore", manifest, "--data", restored.Folder);
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", manifest, "--data", restored.Folder);
         await restored.StartAsync();
         using var client = new ActorClusterClient(restored.Client, ServedNode.Patience);
         Assert.Equal("well", $"{(await client.InSpace("well").Keys.GetAsync("k"))?.Value}");
         var earlier = Directory.GetFiles(_survivor.Folder, "all.backup.*Z").Single();
-        await MemberCommands.ToolAsync(0, "space", "restore", "lost", earlier, "--replace", "-e", restored.Client);
+        await MemberCommands.ToolAsync(0, "space", "restore", "--resume", "lost", earlier, "--replace", "-e", restored.Client);
         Assert.Equal("before", $"{(await client.InSpace("lost").Keys.GetAsync("k"))?.Value}");
     }
 
@@ -106,7 +106,7 @@ public sealed class LostSpaceTests : IAsyncLifetime
     [Fact]
     public async Task It_is_replaced_only_if_all_silent_nodes_are_stated_to_be_gone()
     {
-        string[] command = ["space", "restore", "lost", Backup, "--replace"];
+        string[] command = ["space", "restore", "--resume", "lost", Backup, "--replace"];
 
         Assert.Contains($"--gone {Gone}", (await RunAsync(1, command)).Error);
         Assert.Contains("is unchanged", (await RunAsync(1, [.. command, "--gone", _stopped[0].Node.Name.Name])).Error);

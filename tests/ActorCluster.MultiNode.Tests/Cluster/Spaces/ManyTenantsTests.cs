@@ -121,7 +121,7 @@ public sealed class ManyTenantsTests(ITestOutputHelper output) : IAsyncLifetime
         await RunAsync("space", "delete", Deleted);
         await Eventually.HoldsAsync("its replicas are gone", () => _cluster.Nodes.All(node => FoldersOf(node, Deleted).Length == 0));
         await OrderInVainAsync(Deleted, $"no space '{Deleted}': it was deleted");
-        await RunAsync("space", "restore", Deleted, backup);
+        await RunAsync("space", "restore", "--resume", Deleted, backup);
     }
 
     /// <summary>Two nodes lose the files of this space alone, so that the other spaces keep their majorities.</summary>

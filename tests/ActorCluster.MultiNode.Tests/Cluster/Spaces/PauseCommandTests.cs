@@ -49,9 +49,7 @@ public sealed class PauseCommandTests : IAsyncLifetime
     {
         Assert.Contains("space resume copy", (await RunAsync(0, "space", "restore", "copy", Backup, "--from-space", "a")).Output);
         await RunAsync(0, "space", "restore", "running", Backup, "--from-space", "a", "--resume");
-        await RunAsync(0, "space", "restore", "a", Backup, "--replace", "--paused");
         await RunAsync(0, "space", "restore", "a", Backup, "--replace");
-        Assert.Contains("not both", (await RunAsync(2, "space", "restore", "a", Backup, "--paused", "--resume")).Error);
         Assert.Contains("no space 'none'", (await RunAsync(null, "space", "pause", "none")).Error);
 
         await RunAsync(0, "pause");
@@ -62,10 +60,10 @@ public sealed class PauseCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_cluster_that_is_restored_as_paused_keeps_its_spaces_events_through_a_restart()
+    public async Task A_cluster_that_is_restored_keeps_its_spaces_events_through_a_restart()
     {
         await using var node = new ServedNode("n1", ServedNode.Member("n1"));
-        await MemberCommands.ToolAsync(0, "snapshot", "restore", Backup, "--data", node.Folder, "--paused");
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", Backup, "--data", node.Folder);
         await node.StartAsync();
         await using var restored = new ActorClusterClient(node.Client, ServedNode.Patience);
         Assert.Equal(2, await PublishAndCountAsync(restored.InSpace("a")));

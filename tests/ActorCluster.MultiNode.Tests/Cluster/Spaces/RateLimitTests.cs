@@ -142,13 +142,13 @@ public sealed class RateLimitTests : IAsyncLifetime
         Assert.Contains("7 writes/s, 1", await RunAsync(0, "space", "list"));
         await RunAsync(0, "snapshot", "save", backup);
 
-        await RunAsync(0, "space", "restore", "a", backup, "--replace", "--bytes-per-second", "9");
+        await RunAsync(0, "space", "restore", "--resume", "a", backup, "--replace", "--bytes-per-second", "9");
         Assert.Equal(new SpaceRateLimit(7, 9), (await _cluster.FindAsync("a")).RateLimit);
         await Client.Spaces.DeleteAsync("a");
         Assert.Null((await Client.Spaces.CreateAsync("a")).RateLimit);
 
         await using var restored = new ServedNode("m", ServedNode.Member("m"));
-        await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", restored.Folder);
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", backup, "--data", restored.Folder);
         await restored.StartAsync();
         await restored.Node.WhenServing.WaitAsync(ServedNode.Patience);
         await restored.StopAsync();

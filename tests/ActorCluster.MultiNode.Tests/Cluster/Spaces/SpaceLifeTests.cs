@@ -143,9 +143,8 @@ public sealed class SpaceLifeTests : IAsyncLifetime
         var restored = new SpaceCluster { Count = 1 };
         try
         {
-            string[] bump = verb == "save" ? ["--bump-revision", "1000", "--mark-compacted"] : [];
-            await restored.StartAsync(node => MemberCommands.ToolAsync(0, ["snapshot", "restore", file, "--data", node.Folder, .. bump]));
-            Assert.Equal(verb == "save" ? 1003 : 3, await restored.Client.InSpace("a").Keys.PutAsync("next", "v"));
+            await restored.StartAsync(node => MemberCommands.ToolAsync(0, "snapshot", "restore", file, "--data", node.Folder));
+            Assert.InRange(await restored.Client.InSpace("a").Keys.PutAsync("next", "v"), 1_000_000_000, long.MaxValue);
             Assert.Equal("v", $"{(await restored.Client.InSpace("a").Keys.GetAsync("k"))?.Value}");
             Assert.Equal(1_200_000, (await restored.Client.InSpace("b").Keys.GetAsync("k"))?.Value.Span.Length);
         }

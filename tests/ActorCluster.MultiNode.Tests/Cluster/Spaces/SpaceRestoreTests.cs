@@ -63,13 +63,13 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
         await Client.InSpace("a").Keys.PutAsync("k", "later");
         var manifest = Directory.GetFiles(Path.Combine(folder, "n1"), "*.manifest").Single();
 
-        await RunAsync(0, "space", "restore", "a", manifest, "--replace", "--bump-revision", "1000");
+        await RunAsync(0, "space", "restore", "a", manifest, "--replace");
 
         await Eventually.HoldsAsync("the old data is put aside", () => SpaceCluster.FoldersOf(Node, "a").Any(IsPutAside));
         await Node.StopAsync();
         await Node.StartAsync();
         await AssertSavedAsync(Client.InSpace("a"));
-        Assert.InRange(await Client.InSpace("a").Keys.PutAsync("k", "new"), 1000, 1010);
+        Assert.InRange(await Client.InSpace("a").Keys.PutAsync("k", "new"), 1_000_000_000, long.MaxValue);
         Assert.Equal(1 << 30, (await _cluster.FindAsync("a")).QuotaBytes);
 
         static bool IsPutAside(string path) => path.EndsWith(PutAsideData.Suffix, StringComparison.Ordinal);

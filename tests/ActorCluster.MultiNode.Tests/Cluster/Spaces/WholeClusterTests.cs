@@ -23,7 +23,7 @@ public sealed class WholeClusterTests(WholeClusterTests.Cluster cluster) : IClas
         Assert.Contains("spaces      only b, ", await cluster.RunAsync("snapshot", "save", _file, "--space", "b"));
         Assert.Equal(["b"], JsonElement.Parse(await StatusAsync(_file, "-o", "json")).GetProperty("spaces").Deserialize<string[]>()!);
         await using var restored = new ServedNode("m", ServedNode.Member("m"));
-        await MemberCommands.ToolAsync(0, "snapshot", "restore", _file, "--data", restored.Folder);
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", _file, "--data", restored.Folder);
         await restored.StartAsync();
         await restored.Node.WhenServing.WaitAsync(ServedNode.Patience);
         Assert.Equal("of b", (await restored.RunAsync("kv", "get", "k")).Output.Trim());

@@ -59,7 +59,7 @@ public sealed class ErasureTests
         await using var restored = new FilledCluster([new("a", settings), new("b", settings)]);
         foreach (var node in restored.Nodes)
         {
-            await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", node.Folder);
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", backup, "--data", node.Folder);
         }
 
         await restored.StartAsync();

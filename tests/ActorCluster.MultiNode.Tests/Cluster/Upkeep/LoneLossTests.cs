@@ -112,7 +112,7 @@ public sealed class LoneLossTests
         await using var restored = new FilledCluster([new("a", members), new("b", members)]);
         foreach (var each in restored.Nodes)
         {
-            await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", each.Folder);
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", backup, "--data", each.Folder);
         }
 
         await restored.StartAsync();

@@ -67,7 +67,7 @@ public sealed class SqlJournalFeatureTests(PostgresServer server)
             await using var restored = new ServedNode("m", ServedNode.Member("m") + newJournal());
             var backup = Path.Combine(cluster.Nodes[0].Folder, "backup");
             await MemberCommands.ToolAsync(0, "snapshot", "save", backup, "--endpoints", cluster.Endpoints);
-            await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", restored.Folder);
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", backup, "--data", restored.Folder);
             await restored.StartAsync();
             await using var client = new ActorClusterClient(restored.Client, ServedNode.Patience);
             await AssertKeptAsync(client);

@@ -39,7 +39,7 @@ public sealed class StreamBackupTests
         history.Append(10);
         Apply(history);
 
-        var restored = Load(PausedState.Of(BackupWriter.BlocksOf(_state)));
+        var restored = Load(RestoredState.Of(BackupWriter.BlocksOf(_state), pausesCluster: true));
 
         Assert.NotEmpty(restored.Context.Store.Rows(PauseTable.Rows, [], []));
         Assert.Equal(10, restored.Context.Store.Rows(EventTables.Entries, [], []).Count());

@@ -138,7 +138,7 @@ public sealed class AppliedMarkSpec
             mark.Open(state);
             mark.Update();
             mark.Close();
-            Assert.Equal((earlier, null), (mark.Earlier, mark.Loss));
+            Assert.Equal(earlier, mark.Earlier);
         }
 
         Directory.Delete(_folder, recursive: true);

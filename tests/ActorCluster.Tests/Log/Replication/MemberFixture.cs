@@ -76,6 +76,7 @@ internal sealed class MemberFixture
             null)
         {
             Mark = new("", new InstantDisk().OpenNote, View, Akka.Event.NoLogger.Instance),
+            Losses = new("", Fault, Akka.Event.NoLogger.Instance),
             Limits = new(MaxBacklogBytes, _ => true),
             PutSnapshotsAside = _ => { },
         };

@@ -131,6 +131,7 @@ public sealed class QuarantinedMemberSpec : PatientTestKit
         {
             Lookup = canAsk ? Ask : null,
             Mark = new("", new InstantDisk().OpenNote, view, Akka.Event.NoLogger.Instance),
+            Losses = new("", _fault, Akka.Event.NoLogger.Instance),
             Limits = new(long.MaxValue, _ => true),
             PutSnapshotsAside = _ => { },
         };

@@ -8,4 +8,7 @@ internal readonly record struct GroupPosition(string Topic, string Group, Offset
 {
     /// <summary>How many of its dead letters can be redriven.</summary>
     public int DeadLetters { get; init; }
+
+    /// <summary>How many events were removed before it had handled them, since that was last dismissed.</summary>
+    public long Missed { get; init; }
 }

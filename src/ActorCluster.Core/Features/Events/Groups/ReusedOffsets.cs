@@ -10,16 +10,18 @@ namespace ActorCluster.Core.Events.Groups;
 internal static class ReusedOffsets
 {
     /// <summary>The empty key → the clock of the first restored state.</summary>
-    private static readonly Table Rows = new(242);
+    public static readonly Table Rows = new(242);
 
     /// <summary>Later events may have reused offsets; null if none has.</summary>
     public static long? AfterUnixMs(IStoreReader store) => store.Get(Rows, []) is { } row ? new CompactReader(row).Number() : null;
 
-    /// <summary>For a state that no node runs. An earlier mark stays, so that no event's ID changes.</summary>
-    public static void Mark(IStore store, long nowUnixMs)
+    /// <summary>An earlier mark stays, so that no event's ID changes.</summary>
+    public static void Mark(IStore store, long nowUnixMs) => store.Put(Rows, [], RowOf(AfterUnixMs(store) ?? nowUnixMs));
+
+    public static ReadOnlySpan<byte> RowOf(long afterUnixMs)
     {
         var row = new RecordWriter();
-        row.Number(AfterUnixMs(store) ?? nowUnixMs);
-        store.Put(Rows, [], row.Written.Span);
+        row.Number(afterUnixMs);
+        return row.Written.Span;
     }
 }

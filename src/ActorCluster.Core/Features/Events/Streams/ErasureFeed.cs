@@ -11,6 +11,9 @@ namespace ActorCluster.Core.Events.Streams;
 /// <param name="LastOffset">The topic's last offset at that time. Later events of the key are not erased.</param>
 internal readonly record struct FedErasure(long Index, long KeyHash, long Version, long LastOffset);
 
+/// <summary>The notice that a topic's <see cref="ErasureFeed"/> has grown.</summary>
+internal sealed record StreamsErased(string Topic);
+
 /// <summary>A topic's erasures in their order, so that a reader with copies needs to read only the new ones.</summary>
 internal static class ErasureFeed
 {

@@ -54,7 +54,7 @@ internal static class ForgottenRequests
             if (each.Headers.TryGetValue(Header, out var id) && rows.Count(Hashes, HashOf(publish.Topic, each.Key, id)) > nowUnixMs)
             {
                 var problem = $"a request to topic '{publish.Topic}' was applied before, and its stream was forgotten since";
-                return new(RejectionReason.Invalid, $"{problem}: nothing was published");
+                return new(RejectionReason.NotFound, $"{problem}: nothing was published");
             }
         }
 

@@ -43,6 +43,7 @@ internal sealed record EraseStream(string Topic, string Key) : StreamOperation(T
         {
             Erasures.Note(context, Topic);
             ErasureFeed.Add(context, TopicIn(context), Key);
+            context.NotifyOnce(new StreamsErased(Topic));
         }
 
         return new StreamChanged(count);

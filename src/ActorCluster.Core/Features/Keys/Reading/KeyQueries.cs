@@ -32,9 +32,10 @@ internal static class KeyQueries
         var rejection = query switch
         {
             TxnQuery { Txn.IsReadOnly: false } => throw new ArgumentException("a transaction that writes belongs into the log"),
-            TxnQuery(var txn) => KvRules.Check(txn),
+            TxnQuery(var txn) => KvRules.Check(txn) ?? (ReadsLost(store.Lost, txn) ? KvRules.Compacted : null),
             VersionsQuery(var through) => store.Reader.Check(through),
-            _ => read is null ? null : KvRules.Check(read) ?? store.Reader.Check(read.Revision),
+            _ when read is null => null,
+            _ => KvRules.Check(read) ?? (ReadsLost(store.Lost, read) ? KvRules.Compacted : store.Reader.Check(read.Revision)),
         };
         if (rejection is not null)
         {
@@ -50,6 +51,13 @@ internal static class KeyQueries
         var isBrief = read is { Keys.IsSingle: true } || query is LeaseQuery { WithKeys: false };
         return (query is RecentChangesQuery ? new ChangesQueryResult(store.Recent) : Defer(store, query, maxBytes, isBrief), null);
     }
+
+    private static bool ReadsLost(LostRevisions lost, KvOperation operation) => !lost.Gaps.IsEmpty && operation switch
+    {
+        ReadRange read => lost.EndOf(read.Revision) is not null,
+        Txn txn => txn.Success.Concat(txn.Failure).Any(step => ReadsLost(lost, step)),
+        _ => false,
+    };
 
     private static DeferredResult Defer(KvStore store, Query query, long maxBytes, bool isBrief)
     {

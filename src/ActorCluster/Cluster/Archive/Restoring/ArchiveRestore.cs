@@ -1,8 +1,8 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Backups;
 using ActorCluster.Core.Forgetting;
-using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.StateMachine.Restoring;
 
 namespace ActorCluster.Archive.Restoring;
 
@@ -17,8 +17,6 @@ internal sealed record RestoredSpace(string Space, string History, long Index, s
 internal sealed class ArchiveRestore(
     ArchiveCatalog catalog, ReplayTools tools, IReadOnlyList<string>? erasuresOf, CancellationToken cancellation)
 {
-    public const long DefaultBump = 1_000_000_000;
-
     /// <summary>For a restore without an operator: a space that was created in the cluster's last moment must not stop it.</summary>
     public bool LeavesOutSpacesWithoutBase { get; init; }
 
@@ -33,8 +31,7 @@ internal sealed class ArchiveRestore(
     /// An index is one of the default space. The other spaces are restored to the time just before its next command. If
     /// <c>isPaused</c> is null, the cluster keeps the pause that it had.
     /// </summary>
-    public async Task<T> ClusterAsync<T>(
-        RestorePoint point, bool? isPaused, long bumpRevision, Func<IEnumerable<ReadOnlyMemory<byte>>, Task<T>> write)
+    public async Task<T> ClusterAsync<T>(RestorePoint point, bool? isPaused, Func<IEnumerable<ReadOnlyMemory<byte>>, Task<T>> write)
     {
         var reader = await catalog.OpenAsync(catalog.Cluster(), cancellation);
         using var root = await RestoreAsync(reader, point);
@@ -44,24 +41,15 @@ internal sealed class ArchiveRestore(
             point = point with { Index = null, UnixMs = await reader.CurrentUntilAsync(root, cancellation) };
         }
 
-        if (isPaused is { } pauses)
+        Ancestry.Keep(root.State.Context.Store, Convert.ToUInt64(catalog.Cluster().Id, fromBase: 16));
+        if (isPaused == false)
         {
-            new SetPause(Space: null, pauses).Apply(root.State.Context);
+            new SetPause(Space: null, IsPaused: false).Apply(root.State.Context);
         }
 
-        var ofSpaces = spaces.SelectMany(space => PiecesOf(space, point, bumpRevision));
-        return await write(BlocksOf(root, bumpRevision).Concat(root.SideBlocks).Concat(ofSpaces));
-    }
-
-    private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplayedState replayed, long bumpRevision)
-    {
-        if (bumpRevision == 0)
-        {
-            return BackupWriter.BlocksOf(replayed.State);
-        }
-
-        replayed.RenewWebhookIds();
-        return RevisionBump.Apply(BackupWriter.BlocksOf(replayed.State), new(replayed.State.Revision.Value + bumpRevision));
+        var ofSpaces = spaces.SelectMany(space => PiecesOf(space, point));
+        var blocks = BackupWriter.BlocksOf(root.State).Concat(root.SideBlocks).Concat(ofSpaces);
+        return await write(RestoredCluster.Of(blocks, isPaused == true));
     }
 
     private async Task<ReplayedState> RestoreAsync(HistoryReader reader, RestorePoint point)
@@ -75,12 +63,12 @@ internal sealed class ArchiveRestore(
     }
 
     /// <summary>Replays a space when its turn comes, so only one is open at a time.</summary>
-    private IEnumerable<ReadOnlyMemory<byte>> PiecesOf(Space space, RestorePoint point, long bumpRevision)
+    private IEnumerable<ReadOnlyMemory<byte>> PiecesOf(Space space, RestorePoint point)
     {
         using var replayed = FindAsync(space, point).GetAwaiter().GetResult();
         var pieces = replayed is null
             ? [new MissingSpace(space.Name, "the archive has no base of it").ToRecord(space.Id).Encode()]
-            : SpacePieces.Of(space.Name, space.Id, BlocksOf(replayed, bumpRevision));
+            : SpacePieces.Of(space.Name, space.Id, BackupWriter.BlocksOf(replayed.State));
         foreach (var piece in pieces)
         {
             yield return piece;

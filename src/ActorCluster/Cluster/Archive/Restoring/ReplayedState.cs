@@ -2,7 +2,6 @@ using ActorCluster.Archive.Objects;
 using ActorCluster.Backups;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine.Archiving;
@@ -101,9 +100,6 @@ internal sealed class ReplayedState : IDisposable
             _unfiledBytes = 0;
         }
     }
-
-    /// <summary>For a state that takes its original's place.</summary>
-    public void RenewWebhookIds() => ReusedOffsets.Mark(State.Context.Store, State.NowUnixMs);
 
     public void Dispose()
     {

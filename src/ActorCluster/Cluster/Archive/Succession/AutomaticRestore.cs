@@ -204,7 +204,7 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
             {
                 LeavesOutSpacesWithoutBase = true,
             };
-            await restore.ClusterAsync(RestorePoint.Latest, isPaused: null, ArchiveRestore.DefaultBump, blocks =>
+            await restore.ClusterAsync(RestorePoint.Latest, isPaused: null, blocks =>
                 RestoreFolder.WriteAsync(Path.GetDirectoryName(_backupPath)!, blocks));
             var root = restore.Restored[0];
             log($"{settings.Name} has restored entry {root.Index}, with the last write at {root.LastWrite}.");

@@ -1,5 +1,6 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 
@@ -27,13 +28,13 @@ internal sealed class FoundingBackups(string clusterBackupPath, SeedFiles seeds)
 
     private async Task ExtractAsync(Space space, string path)
     {
-        var (backup, pieces, bump) = Index();
+        var (backup, pieces, isRaised) = Index();
         if (!pieces.Contains(space.Id))
         {
             throw new IOException("the restored backup lacks this space. Run 'space restore --replace' with another one, or delete it");
         }
 
-        var (plain, bumped) = (path + ".extracting", path + ".bumping");
+        var (plain, raised) = (path + ".extracting", path + ".raising");
         await using (var file = OwnerOnly.OpenFile(plain, FileMode.Create))
         {
             foreach (var bytes in pieces[space.Id].SelectMany(piece => backup.Read(piece.From, piece.To)))
@@ -47,14 +48,15 @@ internal sealed class FoundingBackups(string clusterBackupPath, SeedFiles seeds)
         var extracted = new BackupFile(plain);
         var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(Path.GetDirectoryName(path)!));
         RestoreFolder.LinkEvents(clusterBackupPath, extracted, snapshots);
-        if (bump > 0)
+        if (isRaised)
         {
-            await using var file = OwnerOnly.OpenFile(bumped, FileMode.Create);
-            await BackupWriter.WriteAsync(RestoreSource.Of(extracted).BumpedBy(bump), bytes => file.WriteAsync(bytes).AsTask());
+            await using var file = OwnerOnly.OpenFile(raised, FileMode.Create);
+            var blocks = RestoredState.Of(extracted.Blocks(), pausesCluster: false);
+            await BackupWriter.WriteAsync(blocks, bytes => file.WriteAsync(bytes).AsTask());
             file.FlushToDisk();
         }
 
-        DiskNames.Move(bump > 0 ? bumped : plain, path);
+        DiskNames.Move(isRaised ? raised : plain, path);
         DiskNames.Delete(plain);
     }
 
@@ -72,12 +74,12 @@ internal sealed class FoundingBackups(string clusterBackupPath, SeedFiles seeds)
                 var missing = records[SideKind.MissingSpace].Select(each => each.Version).ToHashSet();
                 var pieces = records[SideKind.Space].Where(each => !missing.Contains(each.Version))
                     .ToLookup(each => each.Version, each => (each.From, each.End));
-                _index = new(backup, pieces, records[SideKind.SpaceBump].Sum(each => each.Version));
+                _index = new(backup, pieces, records.Contains(SideKind.SpaceBump));
             }
 
             return _index;
         }
     }
 
-    private sealed record BackupIndex(BackupFile File, ILookup<long, (long From, long To)> Pieces, long Bump);
+    private sealed record BackupIndex(BackupFile File, ILookup<long, (long From, long To)> Pieces, bool IsRaised);
 }

@@ -16,16 +16,14 @@ internal sealed class ReplicaSalvage(
     /// <summary>Answers <see cref="RelayProtocol.Salvage"/>.</summary>
     public async Task ServeAsync(RelayCall call)
     {
-        var request = new CompactReader(await call.RequireAsync());
-        var group = (ulong)request.Number();
-        var bumpRevision = request.Number();
+        var group = (ulong)new CompactReader(await call.RequireAsync()).Number();
         var hosted = held.Find(group) ?? throw new ReadUnavailableException("it has not caught up with the plan");
         await hosted.WhileStoppedAsync(async () =>
         {
             using var draft = seeds.Begin();
             await BlockingThreads.RunAsync(async () =>
             {
-                var remains = await ReadAsync(hosted.Folder, draft, bumpRevision);
+                var remains = await ReadAsync(hosted.Folder, draft);
                 await call.SendAsync(JsonSerializer.SerializeToUtf8Bytes(remains));
             });
             try
@@ -40,7 +38,7 @@ internal sealed class ReplicaSalvage(
         });
     }
 
-    private async Task<Remains> ReadAsync(ReplicaFolder folder, SeedFiles.Draft draft, long bumpRevision)
+    private async Task<Remains> ReadAsync(ReplicaFolder folder, SeedFiles.Draft draft)
     {
         if (!folder.Exists)
         {
@@ -54,7 +52,7 @@ internal sealed class ReplicaSalvage(
             using var stores = StoreFolder.TemporaryIn(draft.Folder, text => logger.Warning("{0}", text));
             var state = SalvagedState.Read(operations, folder.Path, stores, problems.Add);
             await draft.ReplaceAsync(write => BackupWriter.WriteAsync(state, write));
-            await draft.CompleteAsync(bumpRevision);
+            await draft.CompleteAsync();
             return new(draft.Seed.Id, problems)
             {
                 Term = state.Applied.Term.Value,

@@ -5,6 +5,7 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces.Recovery;
@@ -140,19 +141,14 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
             DiskNames.Move(FilePath + BackupFile.PartSuffix, FilePath, overwrite: true);
         }
 
-        /// <summary>Checks the file, raises its revision, and makes it survive a power cut.</summary>
-        /// <exception cref="FormatException">It is damaged, or the amount is out of range.</exception>
+        /// <summary>Checks the file, turns it into a <see cref="RestoredState"/>, and makes it survive a power cut.</summary>
+        /// <exception cref="FormatException">It is damaged.</exception>
         /// <returns>The time of its last write, which is null if it records none, and its log format.</returns>
-        public async Task<(DateTimeOffset? LastWrite, int Format)> CompleteAsync(long bumpRevision)
+        public async Task<(DateTimeOffset? LastWrite, int Format)> CompleteAsync()
         {
             var source = RestoreSource.Of(new BackupFile(FilePath));
             var format = source.ReadFormat();
-            var blocks = source.BumpedBy(bumpRevision);
-            if (bumpRevision > 0)
-            {
-                await ReplaceAsync(write => BackupWriter.WriteAsync(blocks, write));
-            }
-
+            await ReplaceAsync(write => BackupWriter.WriteAsync(RestoredState.Of(source.Blocks, pausesCluster: false), write));
             DiskFlush.FlushFolder(Folder);
             DiskFlush.FlushFolder(files.Parent);
             DiskFlush.FlushFolder(files.NodeFolder);

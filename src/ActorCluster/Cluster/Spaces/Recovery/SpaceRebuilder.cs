@@ -18,15 +18,14 @@ internal sealed class SpaceRebuilder(
     Refounding refounding,
     ILoggingAdapter logger)
 {
-    public async Task<SpaceRebuild> RebuildAsync(
-        string name, long bumpRevision, bool isDryRun, IReadOnlyList<string> gone, CancellationToken cancellation)
+    public async Task<SpaceRebuild> RebuildAsync(string name, bool isDryRun, IReadOnlyList<string> gone, CancellationToken cancellation)
     {
         var space = await FindWithoutMajorityAsync(name, cancellation);
         await (isDryRun ? Task.CompletedTask : retirement.RequirePossibleAsync(space, gone, cancellation));
         List<Survivor> survivors = [.. NodesOf(space).Where(beats.IsUp).Select(node => new Survivor(relay, node))];
         try
         {
-            await Task.WhenAll(survivors.Select(each => each.SalvageAsync(space, bumpRevision, cancellation)));
+            await Task.WhenAll(survivors.Select(each => each.SalvageAsync(space, cancellation)));
             var best = BestOf(name, survivors);
             var result = ReportOn(space, best, survivors);
             if (!isDryRun)

@@ -1,7 +1,6 @@
 using ActorCluster.Audit;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
-using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Http;
 using ActorCluster.Routing;
@@ -15,7 +14,9 @@ namespace ActorCluster.Spaces.Recovery;
 /// <summary>The routes that restore and rebuild spaces.</summary>
 internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder rebuilder, SpaceReplies replies)
 {
-    private static readonly QueryParameter Bump = new("bumpRevision", typeof(long));
+    /// <summary>The previous release's clients always send it.</summary>
+    private static readonly QueryParameter Bump = new("bumpRevision", typeof(long)) { Description = "Has no effect" };
+
     private static readonly QueryParameter Gone = new("gone", typeof(string))
     {
         Description = "Members that are stopped and not cut off, separated by commas. Needed if most of the space's nodes are silent",
@@ -30,7 +31,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
                 [
                     "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump, Gone,
                     new("writesPerSecond", typeof(long)), new("bytesPerSecond", typeof(long)),
-                    new("paused", typeof(bool)) { Description = "Whether it begins paused. Default: if it is a copy of an existing space" },
+                    new("paused", typeof(bool)) { Description = "Whether it begins paused. Default: true" },
                     new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
                 ],
             });
@@ -59,7 +60,6 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
             QuotaBytes = NumberOf(context, "quotaBytes", long.MaxValue),
             RateLimit = SpaceRateLimit.OrNull(
                 NumberOf(context, "writesPerSecond", long.MaxValue), NumberOf(context, "bytesPerSecond", long.MaxValue)),
-            BumpRevision = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0,
         };
         AuditedCall.NameDetails(
             ("fromSpace", options.FromSpace), ("replace", options.Replace), ("paused", options.Paused), ("replicas", options.Replicas),
@@ -75,9 +75,8 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
 
     private async Task RebuildAsync(HttpContext context)
     {
-        var bump = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0;
         var isDryRun = QueryParameters.Flag(context.Request, "dryRun") == true;
-        var result = await rebuilder.RebuildAsync(NameIn(context), bump, isDryRun, GoneIn(context), context.RequestAborted);
+        var result = await rebuilder.RebuildAsync(NameIn(context), isDryRun, GoneIn(context), context.RequestAborted);
         await HttpReplies.WriteAsync(context, result);
     }
 

@@ -43,9 +43,7 @@ internal sealed class SpaceRestorer(
                 logger.Warning("Space {0} is being replaced, but {1}.", name, unarchived);
             }
 
-            // An etcd snapshot records no write, and has no original here.
-            var isCopy = original != name && lastWrite is not null && (original == Space.Default || plan.Find(original) is not null);
-            await RecordAsync(refound, options, isCopy);
+            await RecordAsync(refound, options);
             await (old is null ? Task.CompletedTask : retirement.ConfirmAsync(old, options.GoneNodes, cancellation));
         }
 
@@ -63,10 +61,10 @@ internal sealed class SpaceRestorer(
         }
     }
 
-    private Task RecordAsync(RefoundSpace refound, SpaceRestoreOptions options, bool isCopy)
+    private Task RecordAsync(RefoundSpace refound, SpaceRestoreOptions options)
     {
         var wasPaused = pause.Spaces.Contains(refound.Name);
-        var isPaused = options.Paused ?? (isCopy || wasPaused);
+        var isPaused = options.Paused ?? true;
         return plans.ChangeWithAsync(refound, isPaused == wasPaused ? null : isPaused, options.RateLimit);
     }
 
@@ -86,7 +84,7 @@ internal sealed class SpaceRestorer(
             var source = RestoreSource.Of(new BackupFile(draft.FilePath).RequireEvents());
             var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
             await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
-            var (lastWrite, format) = await draft.CompleteAsync(options.BumpRevision);
+            var (lastWrite, format) = await draft.CompleteAsync();
             return (options.ExtractOf ?? chosen, lastWrite, format);
         }
         catch (FormatException wrong)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces.Recovery;
@@ -36,12 +37,12 @@ internal sealed class Survivor(Relay relay, NodeId node) : IDisposable
     public bool IsLost => _call.Aborted.IsCancellationRequested;
 
     /// <exception cref="ReadUnavailableException">The node cannot tell what it has. It may have the newest writes.</exception>
-    public async Task SalvageAsync(Space space, long bumpRevision, CancellationToken cancellation)
+    public async Task SalvageAsync(Space space, CancellationToken cancellation)
     {
         try
         {
             var request = new RecordWriter();
-            request.Numbers((long)space.Layout.Group, bumpRevision);
+            request.Numbers((long)space.Layout.Group, RestoredState.ProvisionalRaise); // Only the previous release reads the raise.
             await _call.SendAsync(request.Written);
             Remains = JsonSerializer.Deserialize<Remains>((await _call.RequireAsync(cancellation)).Span)!;
         }

@@ -186,6 +186,8 @@ internal static class EventRoutes
         web.Strict("POST", Group + "/resume", api => context => api.PauseAsync(context, isPaused: false), OfGroup,
             Audited.As("group.resume"),
             new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)));
+        web.Strict("POST", Group + "/dismiss", api => api.DismissAsync, OfGroup, Audited.As("group.dismiss"),
+            new("dismissMissedEvents", "Resets a group's count of missed events, and so ends their warning", typeof(PositionReply)));
         web.Strict("POST", Group + "/redrive", api => api.RedriveAsync, OfGroup, Audited.As("group.redrive"),
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {

@@ -122,6 +122,12 @@ internal sealed class GroupsApi(
         await HttpReplies.WriteAsync(context, new PositionReply(changed.Position.Value));
     }
 
+    public async Task DismissAsync(HttpContext context)
+    {
+        var changed = await ChangeAsync(context, new DismissMissed(context.Topic(), context.Group()));
+        await HttpReplies.WriteAsync(context, new PositionReply(changed.Position.Value));
+    }
+
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();

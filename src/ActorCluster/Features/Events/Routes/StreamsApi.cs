@@ -32,6 +32,8 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         "tag",
     ];
 
+    public PauseView? Pause { get; init; }
+
     public static void Declare(HttpRoutes<StreamsApi> web)
     {
         web.Strict("GET", Path, api => api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
@@ -112,6 +114,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
             LastOffset = page.LastOffset,
             LastAtUnixMs = page.LastAtUnixMs,
             HasFeed = page.HasFeed,
+            IsPaused = Pause?.IsPaused == true,
         };
         await HttpReads.WriteAsync(context, answer, reply);
     }

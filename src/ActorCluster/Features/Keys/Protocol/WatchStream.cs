@@ -153,7 +153,7 @@ internal sealed class WatchStream(
         }
 
         var watch = new ClientWatch(response.WatchId, request, view, woken => _woken.Writer.TryWrite(woken));
-        var isCompacted = watch.Next < view.Compacted;
+        var compacted = watch.Next < view.Compacted ? view.Compacted : view.Lost.EndOf(watch.Next);
         _watches.Add(watch.Id, watch);
         feed.Open(watch);
         heap.Add(HeapKind.Watches, WeightOf(request));
@@ -162,9 +162,9 @@ internal sealed class WatchStream(
             _wantsProgress.TrySetResult();
         }
 
-        if (isCompacted)
+        if (compacted is { } oldest)
         {
-            await EndAsync(watch, view.Compacted.Value, cancellationToken);
+            await EndAsync(watch, oldest.Value, cancellationToken);
         }
     }
 
@@ -245,9 +245,9 @@ internal sealed class WatchStream(
 
     /// <returns>Whether the watch goes on.</returns>
     private ValueTask<bool> SendNextAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken) =>
-        watch.ReadRecent(view) is { } changes
-            ? SendAsync(watch, changes, view.Compacted, cancellationToken)
-            : SendStoredAsync(watch, view.Revision, cancellationToken);
+        view.Lost.EndOf(new(watch.Request.StartRevision)) is { } afterGap ? SendAsync(watch, changes: null, afterGap, cancellationToken)
+        : watch.ReadRecent(view) is { } changes ? SendAsync(watch, changes, view.Compacted, cancellationToken)
+        : SendStoredAsync(watch, view.Revision, cancellationToken);
 
     /// <summary>Catches up from a snapshot of the store, which is kept during the send only for a very large revision.</summary>
     private async ValueTask<bool> SendStoredAsync(ClientWatch watch, Revision through, CancellationToken cancellationToken)

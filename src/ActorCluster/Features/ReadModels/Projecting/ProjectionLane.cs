@@ -23,6 +23,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
     private ModelDatabase? _database;
     private ReadModelTable? _table;
     private ChangeSource? _source;
+    private RowErasure? _erasure;
     private ModelControl? _control;
     private (int Times, long At, TimeSpan Pause) _failure;
 
@@ -48,6 +49,11 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             if (_table is not null)
             {
                 var batch = await _source!.NextAsync(_table, _table.MaxChanges);
+                while (_erasure is not null && await _erasure.ApplyAsync(_database!, _table.Record))
+                {
+                    batch = await _source.NextAsync(_table, _table.MaxChanges);
+                }
+
                 if (lane == Lane.Next)
                 {
                     await RequireNoLossAsync(_table, batch);
@@ -205,6 +211,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
 
         _table = record is null ? ReadModelTable.Create(_database, model, build, parts.Owner)
             : new ReadModelTable(_database, model, record);
+        _erasure = RowErasure.Of(model, _database, parts);
         (State.Record, State.IsProjecting) = (_table.Record, true);
         if (record is null)
         {

@@ -41,6 +41,21 @@ internal abstract class ModelDatabase : IDisposable
     /// <summary>The stored rows with the keys of these.</summary>
     public abstract List<object?[]> Find(TableShape table, List<object?[]> keys);
 
+    /// <summary>The distinct values of a column of the primary key, which are read page by page.</summary>
+    public IEnumerable<object> ValuesOf(TableShape table, int column)
+    {
+        const int PageRows = 50_000;
+        var name = List(table, [column]);
+        var (select, order) = ($"SELECT DISTINCT {name} FROM {NameOf(table)}", $"ORDER BY {name} LIMIT {PageRows}");
+        for (var page = Rows($"{select} {order}"); page.Count > 0; page = Rows($"{select} WHERE {name} > $0 {order}", page[^1][0]))
+        {
+            foreach (var row in page)
+            {
+                yield return row[0]!;
+            }
+        }
+    }
+
     /// <summary>Writes rows whose keys differ.</summary>
     public abstract void Upsert(TableShape table, List<object?[]> rows);
 

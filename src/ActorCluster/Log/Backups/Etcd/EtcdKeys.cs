@@ -1,5 +1,6 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine.Restoring;
+using ActorCluster.Core.StateMachine.Restoring;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace ActorCluster.Backups.Etcd;
@@ -57,7 +58,7 @@ internal static class EtcdKeys
     }
 
     private static Revision RevisionOf(ReadOnlySpan<byte> position) =>
-        position.Length == PositionBytes && position[8] == '_' && ReadInt64BigEndian(position) is >= 0 and <= RevisionBump.MaxRevision
+        position.Length == PositionBytes && position[8] == '_' && ReadInt64BigEndian(position) is >= 0 and <= RestoredState.MaxRevision
             ? new Revision(ReadInt64BigEndian(position))
             : throw new FormatException("a revision is damaged");
 }

@@ -111,6 +111,12 @@ internal sealed partial class MemberActor
             return;
         }
 
+        if (FindLoss(recovered, loaded.Info) is { } loss && !_parts.Losses.Admit(loss))
+        {
+            (loaded.State?.Context.Store as IDisposable)?.Dispose();
+            return;
+        }
+
         if (loaded.Info is { } newer && !recovered.Log.Holds(newer.Last))
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);
@@ -152,6 +158,14 @@ internal sealed partial class MemberActor
 
         Become(Serve);
         Stash.UnstashAll();
+    }
+
+    /// <summary>The only voter applies an entry after its own flush. So one that it has applied and lacks was no torn write.</summary>
+    private string? FindLoss(PersistedState recovered, SnapshotInfo? snapshot)
+    {
+        var last = recovered.Log.Last;
+        var applied = AppliedMark.IsOnlyVoter(recovered, _self) ? new[] { _parts.Mark.Peek(recovered), snapshot?.Last }.Max() : null;
+        return applied?.CompareTo(last) > 0 ? LostWrites.OfEntries(last.Index.Next, applied.Value.Index) : null;
     }
 
     private bool IsAloneIn(PersistedState recovered) => recovered.Log.Configuration.Members is [var only] && only.Name == _self;

@@ -43,6 +43,8 @@ internal sealed record MemberParts(
     /// <summary>How far the node had applied its log.</summary>
     public required AppliedMark Mark { get; init; }
 
+    public required LostWrites Losses { get; init; }
+
     /// <summary>Measures the disk's free space; null if it is unknown.</summary>
     public Func<long>? FreeBytes { get; init; }
 

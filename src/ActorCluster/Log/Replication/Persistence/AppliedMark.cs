@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using Akka.Event;
 
@@ -26,9 +27,6 @@ internal sealed class AppliedMark(string folder, Func<string, Stream> openNote, 
     /// <summary>The last entry that the node had applied before this start, for <see cref="PersistedState.Applied"/>.</summary>
     public EntryId Earlier { get; private set; }
 
-    /// <summary>Describes the writes that this node, as the only voter, found missing at this start; otherwise null.</summary>
-    public string? Loss { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
-
     /// <summary>The mark in the folder of a stopped node; null if there is none with this data ID.</summary>
     public static EntryId? In(string folder, Guid dataId) =>
         Path.Combine(folder, Name) is var path && File.Exists(path) ? Decode(File.ReadAllBytes(path), dataId) : null;
@@ -38,10 +36,22 @@ internal sealed class AppliedMark(string folder, Func<string, Stream> openNote, 
         Path.Combine(folder, Name) is var path && File.Exists(path) && File.ReadAllBytes(path) is { Length: Bytes } bytes
         && Decode(bytes, new Guid(bytes.AsSpan(0, 16)))?.Index > LogIndex.Zero;
 
-    /// <summary>The warning of the only voter, if its journal has lost its end.</summary>
-    public static string LossOf(LogIndex first, LogIndex last) =>
-        $"the journal lacks entries {first} to {last}, which this node had applied: those writes are lost. "
-        + "Was a file of the journal deleted, truncated or not copied?";
+    /// <summary>Whether no other member can have an entry that this one lacks.</summary>
+    public static bool IsOnlyVoter(PersistedState state, NodeId self) =>
+        state.Log.Configuration is { Electorate: [var only] } members && members.Find(only)?.Id == state.IdOf(self);
+
+    /// <summary>Reads the mark, and changes nothing.</summary>
+    public EntryId? Peek(PersistedState state)
+    {
+        var bytes = new byte[Bytes];
+        EntryId? marked = null;
+        Use(() =>
+        {
+            using var file = openNote(Path.Combine(folder, Name));
+            marked = Decode(bytes[..file.Read(bytes)], state.KnownPeers.DataId);
+        });
+        return marked;
+    }
 
     /// <summary>Opens the file, which is kept up to date from now on.</summary>
     /// <returns>The marked entry if the log holds it. Then all entries before it are committed too (§5.3).</returns>
@@ -62,7 +72,7 @@ internal sealed class AppliedMark(string folder, Func<string, Stream> openNote, 
             // entries are still committed.
             var last = id.Term == state.Log.Last.Term && id.Index > state.Log.Last.Index ? state.Log.Last : id;
             found = state.Log.Holds(last) ? last : null;
-            Judge(id, state.Log, state.IdOf(view.Name));
+            Judge(id, state);
         });
         return found;
     }
@@ -91,15 +101,13 @@ internal sealed class AppliedMark(string folder, Func<string, Stream> openNote, 
 
     public void Close() => Use(() => _file?.Dispose());
 
-    private void Judge(EntryId marked, RaftLog journal, ulong memberId)
+    private void Judge(EntryId marked, PersistedState state)
     {
+        var journal = state.Log;
         var isShort = marked.CompareTo(journal.Last) > 0;
-        if (isShort && journal.Configuration.Electorate is [var only] && journal.Configuration.Find(only)?.Id == memberId)
+        if (isShort && IsOnlyVoter(state, view.Name))
         {
-            // This node is the only voter, so no leader can send it the missing entries.
-            Loss ??= LossOf(journal.Last.Index.Next, marked.Index);
-            log.Error("{0}", Loss);
-            return;
+            return; // An operator has accepted the loss, or the node would not have come this far.
         }
 
         (Earlier, _written) = (marked, marked);
