@@ -22,6 +22,7 @@ internal static class AuditCases
         DELETE /v1/topics/{topic}/groups/{group} | group.delete topic/group
         POST /v1/topics/{topic}/groups/{group}/redrive | group.redrive topic/dead
         POST /v1/topics/{topic}/groups/{group}/pause | group.pause topic/group
+        POST /v1/topics/{topic}/groups/{group}/dismiss | group.dismiss topic/group
         POST /v1/topics/{topic}/groups/{group}/resume | group.resume topic/group
         POST /v1/topics/{topic}/groups/{group}/seek | group.seek topic/group
         POST /v1/read-models/{name}/pause | read-model.pause name

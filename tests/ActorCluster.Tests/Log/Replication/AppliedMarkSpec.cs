@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Offline;
 using ActorCluster.Replication.Persistence;
+using ActorCluster.Tests.Log.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;
@@ -95,15 +96,17 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
-    public async Task The_only_voter_goes_on_with_a_short_journal_and_warns_until_its_next_start()
+    public async Task The_only_voter_goes_on_with_a_short_journal_once_that_is_accepted_and_warns_until_its_next_start()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], InSqlite);
         await LoseLastWriteAsync(cluster, Names[..1]);
+        await cluster.AcceptLossAsync(Names[0]);
 
         foreach (var warns in new[] { true, false })
         {
             await cluster.StartNodesAsync(Names[..1]);
-            Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
+            await Eventually.HoldsAsync("the revision is raised", () => !cluster.Nodes[0].Replica.Log.Losses.NeedsRaise);
+            Assert.InRange(await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable), 1_000_000_000, long.MaxValue);
             Assert.Equal(warns, WarnsOfJournal(cluster.Nodes[0]));
             await KillAsync(cluster, cluster.Nodes);
         }

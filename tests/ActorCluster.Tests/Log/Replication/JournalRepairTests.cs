@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Journal.Segments;
 using ActorCluster.Offline;
 using ActorCluster.Store;
+using ActorCluster.Tests.Log.Replication;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;
@@ -46,7 +47,7 @@ public sealed class JournalRepairTests
     }
 
     [Fact]
-    public async Task The_only_voter_stops_over_damage_and_goes_on_with_a_warning_after_a_lost_end()
+    public async Task The_only_voter_stops_over_damage_and_goes_on_with_a_warning_after_an_accepted_lost_end()
     {
         await using var cluster = await StoppedAsync(Names[..1]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[2]);
@@ -56,9 +57,9 @@ public sealed class JournalRepairTests
         Assert.Matches("journal is damaged at event .*restore a backup", node.Failed!.What);
 
         DamagedSegment.Truncate(JournalOf(Names[0]), Values[1]);
+        await cluster.AcceptLossAsync(Names[0]);
         await cluster.StartNodesAsync(Names[..1]);
-        Assert.Equal(2, await RevisionAsync(cluster.Nodes[0]));
-        Assert.True(Warns(cluster.Nodes[0], "those writes are lost"));
+        Assert.True(Warns(cluster.Nodes[0], "entries 4 to 5, which this node had acknowledged: those writes are lost"));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using ActorCluster.Journal.Marked;
 using ActorCluster.Journal.Moving;
 using ActorCluster.Journal.Segments;
 using ActorCluster.Offline;
+using ActorCluster.Tests.Log.Replication;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
@@ -83,11 +84,11 @@ public sealed class SqlJournalRepairTests
 
         SalvagedState.Read(Admitted.Operations, settings.DataDirectory, null, lines.Add);
         Assert.False(new JournalMove(settings with { Journal = settings.Journal with { IsSegments = true } }, lines.Add).Run().IsSegments);
+        await cluster.AcceptLossAsync(Names[0]);
         await cluster.StartNodesAsync(Names[..1]);
 
         Assert.Equal(2, lines.Count(line => line.Contains("has lost its end")));
-        Assert.Equal(3, await RevisionAsync(cluster.Nodes[0]));
-        Assert.Contains("those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
+        Assert.Matches("entries 5 to 6.*those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
     }
 
     [Theory, Long]
