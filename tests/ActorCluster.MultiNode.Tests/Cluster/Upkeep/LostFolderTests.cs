@@ -145,6 +145,68 @@ public sealed class LostFolderTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task An_accepted_loss_of_the_journal_does_not_cover_the_shared_data()
+    {
+        await LoseAsync(nodes: 1, losers: 1, HalfOfJournal);
+        var node = _cluster.Nodes[0];
+        await _desk.StopAsync();
+        Lose(node, "shared.db");
+
+        foreach (var loss in new[] { "the journal lacks entries", "lacks all writes of shared data" })
+        {
+            await node.StartAsync();
+            await Eventually.HoldsAsync($"the node refuses: {loss}", () => node.Node.Replica.Fault.Failure?.What.Contains(loss) == true);
+            await node.StopAsync();
+            Assert.Contains(loss, (await MemberCommands.ToolAsync(0, "loss", "accept", "--data", node.Folder)).Output);
+        }
+
+        await node.StartAsync();
+        Assert.Equal(0, (await _cluster.Client.Shared.Counter("visits").GetAsync()).Value);
+        Assert.Contains("shared data", ProblemOf(node));
+    }
+
+    [Fact]
+    public async Task A_loss_whose_files_are_back_can_no_longer_be_accepted()
+    {
+        await LoseAsync(nodes: 1, losers: 0, Whole);
+        var node = _cluster.Nodes[0];
+        await _desk.StopAsync();
+        var segments = Directory.GetFiles(Path.Combine(node.Node.Settings.DataDirectory, "journal")).ToDictionary(
+            path => path, File.ReadAllBytes);
+        Lose(node, HalfOfJournal);
+        await node.StartAsync();
+        await Eventually.HoldsAsync("the node refuses", () => node.Node.Replica.Fault.Failure is { Kind: NodeFailureKind.Refused });
+        await node.StopAsync();
+
+        await Task.WhenAll(segments.Select(segment => File.WriteAllBytesAsync(segment.Key, segment.Value)));
+        await node.StartAsync();
+
+        Assert.Equal(Orders, await _cluster.Client.Topics.ReadAsync(OrderDesk.Topic).CountAsync());
+        var finding = Path.Combine(node.Node.Settings.DataDirectory, "lost-writes.txt");
+        await Eventually.HoldsAsync("the finding is withdrawn", () => !File.Exists(finding));
+        await MemberCommands.ToolAsync(2, "loss", "accept", "--data", node.Folder);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_service_is_healthy_again_when_its_own_cluster_is_back()
+    {
+        await LoseAsync(nodes: 1, losers: 0, Whole);
+        var node = _cluster.Nodes[0];
+        var (own, aside) = (node.Node.Settings.DataDirectory, node.Folder + "-aside");
+        Directory.Move(own, aside);
+        await _desk.WhenAsync(HealthStatus.Unhealthy, Stranger, await StartAnewAsync());
+
+        await node.StopAsync();
+        Lose(node, Whole);
+        Directory.Move(aside, own);
+        await node.StartAsync();
+
+        await _desk.WhenAsync(HealthStatus.Healthy);
+        Assert.Equal(Orders, await _desk.CountRowsAsync());
+    }
+
     private static string ProblemOf(ServedNode node) =>
         node.Node.Replica.Fault.Failure?.What ?? string.Join("; ", node.Node.Replica.Status().Warnings);
 

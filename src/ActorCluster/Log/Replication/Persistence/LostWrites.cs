@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Store;
 using Akka.Event;
 
@@ -7,7 +8,7 @@ namespace ActorCluster.Replication.Persistence;
 /// Stops a replica without peers that lacks acknowledged writes, until an operator has accepted that. Two files in its folder hold the
 /// state, because the replica does not run meanwhile:
 /// <code>
-/// lost-writes.txt       a start has found the loss that it describes
+/// lost-writes.txt       a start has found the losses that its lines describe
 /// lost-writes.accepted  'loss accept' has renamed that file; it goes when the revision has been raised
 /// </code>
 /// </summary>
@@ -15,20 +16,22 @@ internal sealed class LostWrites(string folder, NodeFault fault, ILoggingAdapter
 {
     private const string FoundName = "lost-writes.txt";
     private const string AcceptedName = "lost-writes.accepted";
+    private const string OfJournal = "the journal lacks entries";
 
     private readonly string _found = Path.Combine(folder, FoundName);
     private readonly string _accepted = Path.Combine(folder, AcceptedName);
-    private readonly bool _wasAccepted = File.Exists(Path.Combine(folder, AcceptedName));
+    private readonly string[] _acceptedLosses = LinesOf(Path.Combine(folder, AcceptedName));
+    private readonly ConcurrentDictionary<bool, string> _admittedByKind = new();
     private volatile bool _isSettled;
 
-    /// <summary>The loss with which this replica has started; null if there is none.</summary>
-    public string? Warning { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    /// <summary>The losses with which this replica has started; null if there are none.</summary>
+    public string? Warning => _admittedByKind.IsEmpty ? null : $"{string.Join("; ", _admittedByKind.Values)}: those writes are lost";
 
     /// <summary>Whether lost revisions could still be given out again.</summary>
-    public bool NeedsRaise => _wasAccepted && !_isSettled;
+    public bool NeedsRaise => _acceptedLosses.Length > 0 && !_isSettled;
 
     public static string OfEntries(Core.Raft.LogIndex first, Core.Raft.LogIndex last) =>
-        $"the journal lacks entries {first} to {last}, which this node had acknowledged";
+        $"{OfJournal} {first} to {last}, which this node had acknowledged";
 
     /// <summary>Accepts the losses that the last starts have found in a data directory, a node's folder or a replica's.</summary>
     /// <returns>Their descriptions.</returns>
@@ -38,7 +41,7 @@ internal sealed class LostWrites(string folder, NodeFault fault, ILoggingAdapter
         foreach (var found in Directory.GetFiles(directory, FoundName, new EnumerationOptions { RecurseSubdirectories = true }))
         {
             var owner = Path.GetDirectoryName(found)!;
-            losses.Add($"{owner}: {File.ReadAllText(found).Trim()}");
+            losses.AddRange(LinesOf(found).Select(loss => $"{owner}: {loss}"));
             DiskNames.Move(found, Path.Combine(owner, AcceptedName), overwrite: true);
             DiskFlush.FlushFolder(owner);
         }
@@ -50,18 +53,17 @@ internal sealed class LostWrites(string folder, NodeFault fault, ILoggingAdapter
     /// <returns>False if the replica stops.</returns>
     public bool Admit(string loss)
     {
-        if (_wasAccepted)
+        if (_acceptedLosses.Any(accepted => IsOfJournal(accepted) == IsOfJournal(loss)))
         {
-            if (Warning is null)
+            if (_admittedByKind.TryAdd(IsOfJournal(loss), loss))
             {
-                Warning = $"{loss}: those writes are lost";
-                log.Error("{0}, and an operator has accepted that", Warning);
+                log.Error("{0}: those writes are lost, and an operator has accepted that", loss);
             }
 
             return true;
         }
 
-        File.WriteAllText(_found, loss + Environment.NewLine);
+        File.WriteAllLines(_found, _isSettled ? [loss] : [.. _acceptedLosses, loss]);
         fault.Report(
             $"{loss}, and no other member has them. Put the missing files back into {folder}, or restore a backup or the archive. "
                 + $"To go on without those writes, run 'actorcluster loss accept --data {folder}' and start the node again",
@@ -72,7 +74,7 @@ internal sealed class LostWrites(string folder, NodeFault fault, ILoggingAdapter
     /// <summary>Call it once the replica serves, and has raised its revision if it needs to.</summary>
     public void Settle()
     {
-        if (!_isSettled && fault.Failure is null && (_wasAccepted || File.Exists(_found)))
+        if (!_isSettled && fault.Failure is null && (NeedsRaise || File.Exists(_found)))
         {
             DiskNames.Delete(_found);
             DiskNames.Delete(_accepted);
@@ -80,4 +82,9 @@ internal sealed class LostWrites(string folder, NodeFault fault, ILoggingAdapter
 
         _isSettled = true;
     }
+
+    private static string[] LinesOf(string path) => File.Exists(path) ? File.ReadAllLines(path) : [];
+
+    /// <summary>A loss is accepted for the journal or for shared data. Two checks find the journal's, each with its own range.</summary>
+    private static bool IsOfJournal(string loss) => loss.StartsWith(OfJournal, StringComparison.Ordinal);
 }
