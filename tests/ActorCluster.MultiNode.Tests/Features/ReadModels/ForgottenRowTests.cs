@@ -21,6 +21,7 @@ public sealed class ForgottenRowTests : IAsyncLifetime
             topic = {{Topic}}, table = lines, key = [at, id]
             columns { at { path = "@offset", type = INTEGER }, id { path = "@key", type = TEXT } }
           }
+          numbers { topic = numbered, table = numbers, key = id, columns.id { path = "@key", type = INTEGER } }
           addresses { topic = {{Topic}}, table = addresses, key = address, columns.address { path = "$.address", type = TEXT } }
         }
         """;
@@ -60,6 +61,16 @@ public sealed class ForgottenRowTests : IAsyncLifetime
         await _node.StartAsync();
         await _desk.PlaceAsync("cy");
         await WhenRowsAreAsync("ann1,bob1,cy1", "ann,bob,cy");
+    }
+
+    [Fact]
+    public async Task A_read_model_that_turns_keys_into_numbers_is_named_as_remaining()
+    {
+        await using var client = new ActorClusterClient(_node.Client);
+        await client.Topics.ConfigureAsync("numbered", new() { IndexByKey = true });
+        await client.Topics.PublishAsync("numbered", NewEvent.Of("placed", "007", 1));
+
+        Assert.Contains("\"remainingReadModels\":[\"numbers\"]", (await _node.RunAsync("stream", "forget", "numbered", "007")).Output);
     }
 
     [Fact]

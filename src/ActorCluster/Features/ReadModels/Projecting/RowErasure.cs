@@ -17,13 +17,11 @@ internal sealed class RowErasure(string topic, TableShape table, int column, Rea
     /// <summary>The last erasure that this object has seen.</summary>
     private long _after;
 
-    /// <summary>The column with the stream's key; null if the read model has none in its primary key, or is a class.</summary>
-    public static int? ColumnOf(IReadModel model) => model.Source.Kind == SourceKind.Topic && model is ReadModelSettings declared
-        && declared.Columns.ToList().FindIndex(each => each.Path == "@key" && declared.Key.Split(',').Contains(each.Name)) is >= 0 and var i
-        ? i
-        : null;
+    /// <summary>The column by which every erased row is found. A column of numbers is none: its 7 may stem from the key "007".</summary>
+    public static int? ColumnOf(IReadModel model) =>
+        KeyColumnOf(model) is { } column && ((ReadModelSettings)model).Columns[column].Type == "TEXT" ? column : null;
 
-    public static RowErasure? Of(IReadModel model, ModelDatabase database, ReadModelParts parts) => ColumnOf(model) is { } column
+    public static RowErasure? Of(IReadModel model, ModelDatabase database, ReadModelParts parts) => KeyColumnOf(model) is { } column
         ? new(model.Source.Name, new RowRules((ReadModelSettings)model, database.IsPostgres).Shape, column, parts)
         : null;
 
@@ -57,6 +55,12 @@ internal sealed class RowErasure(string topic, TableShape table, int column, Rea
 
         bool IsErased(object key) => hashes.Contains((long)GroupMembers.HashOf(Convert.ToString(key, CultureInfo.InvariantCulture)!));
     }
+
+    /// <summary>The column with the stream's key; null if the read model has none in its primary key, or is a class.</summary>
+    private static int? KeyColumnOf(IReadModel model) => model.Source.Kind == SourceKind.Topic && model is ReadModelSettings declared
+        && declared.Columns.ToList().FindIndex(each => each.Path == "@key" && declared.Key.Split(',').Contains(each.Name)) is >= 0 and var i
+        ? i
+        : null;
 
     private object?[] RowOf(object key)
     {
