@@ -49,6 +49,7 @@ internal sealed class ClusterSecurity
                 if (security._root is not null)
                 {
                     await Stdio.Error.WriteLineAsync("If the backup has authentication on, root keeps its password from there instead.");
+                    await Stdio.Error.WriteLineAsync("On the other machines, leave out --config: a cluster has one root and one CA.");
                 }
             }
 

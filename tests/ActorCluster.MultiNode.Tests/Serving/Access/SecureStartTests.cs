@@ -67,10 +67,13 @@ public sealed class SecureStartTests : IAsyncLifetime
         await using (var open = await ServedNode.AloneAsync())
         {
             await SucceedAsync("kv", "put", "old", "kept", "--endpoints", open.Client);
+            await SucceedAsync("user", "add", "root", "--no-password", "--endpoints", open.Client);
             await SucceedAsync("snapshot", "save", backup, "--endpoints", open.Client);
         }
 
-        var password = PasswordIn(await SucceedAsync("snapshot", "restore", backup, "--config", Config, "--data", _node.Folder));
+        var output = await SucceedAsync("snapshot", "restore", backup, "--config", Config, "--data", _node.Folder);
+        var password = PasswordIn(output);
+        Assert.Contains("leave out --config", output);
         await _node.StartAsync();
 
         await AssertClosedAsync(password);
@@ -93,6 +96,16 @@ public sealed class SecureStartTests : IAsyncLifetime
         Assert.Contains("auth init", ActorCluster.Health.StatusFeature.ReadinessOf(_node.Node.Replica).Objection());
 
         await AssertClosedAsync(PasswordIn(await SucceedAsync("auth", "init", "--data", _node.Folder)));
+    }
+
+    [Fact]
+    public async Task A_node_with_a_folder_of_certificates_is_closed_on_the_loopback_too()
+    {
+        await SucceedAsync("certificates", "--config", Config);
+        await _node.StartAsync("actorcluster.listen-host = \"127.0.0.1\"");
+        await _node.Node.WhenServing.WaitAsync(ServedNode.Patience);
+
+        await AssertAnonymousIsRefusedAsync();
     }
 
     private static string PasswordIn(string output) =>
