@@ -137,6 +137,25 @@ public sealed class TenantSpaceTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal("kept", (await shop.UseAsync(db => db.Orders.SingleAsync())).Id);
     }
 
+    [Fact]
+    public async Task A_projection_of_several_spaces_does_not_remove_a_shared_row_that_it_has_loaded()
+    {
+        await CreateSpacesAsync();
+        var shop = await StartAsync(services => services.AddDbProjection<ShopDb, RemovedOrders>("removed", Topic, "t-*"));
+        await shop.UseAsync(async db =>
+        {
+            db.Add(new Order("kept", "t-b", 1));
+            return await db.SaveChangesAsync();
+        });
+        using var scope = SpaceScope.Enter("t-a");
+
+        await Cluster.Topics.PublishAsync(Topic, Placed(1));
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => shop.Projections.WaitAsync("removed"));
+        Assert.Contains("model.Entity<Order>().PerSpace()", $"{refusal}");
+        Assert.Equal("kept", (await shop.UseAsync(db => db.Orders.SingleAsync())).Id);
+    }
+
     private Task CreateSpacesAsync() => Task.WhenAll(Tenants.Select(tenant => Cluster.Spaces.CreateAsync(tenant)));
 
     private sealed class MixedOrders : IDbProjection<ShopDb>
@@ -145,6 +164,14 @@ public sealed class TenantSpaceTests(SharedNode node) : DatabaseTest(node)
             db.Orders.AddAsync(new("mixed", SpaceScope.Current!, 1), cancellationToken).AsTask();
 
         public Task ResetAsync(ShopDb db, CancellationToken cancellationToken) => db.Orders.ExecuteDeleteAsync(cancellationToken);
+    }
+
+    private sealed class RemovedOrders : IDbProjection<ShopDb>
+    {
+        public async Task ApplyAsync(ShopDb db, Event received, CancellationToken cancellationToken) =>
+            db.RemoveRange(await db.Orders.ToListAsync(cancellationToken));
+
+        public Task ResetAsync(ShopDb db, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class InvoicesBySpace : IDbProjection<ShopDb>

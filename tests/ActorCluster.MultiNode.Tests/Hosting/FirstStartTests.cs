@@ -60,6 +60,19 @@ public sealed class FirstStartTests : IDisposable
         await Assert.ThrowsAnyAsync<Exception>(() => WriteAsync("Production", "data"));
     }
 
+    [Fact]
+    public async Task A_restored_backup_counts_once()
+    {
+        var backup = Path.Combine(_root, "backup");
+        await WriteAsync("Development", "original");
+        await MemberCommands.ToolAsync(0, "snapshot", "salvage", backup, "--from", Path.Combine(_root, "original", "node"));
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", Data);
+        await WriteAsync("Production", "data");
+        Array.ForEach(Directory.GetDirectories(Data), folder => Directory.Delete(folder, recursive: true));
+
+        await Assert.ThrowsAnyAsync<Exception>(() => WriteAsync("Production", "data"));
+    }
+
     /// <returns>The revision of a write.</returns>
     private async Task<long> WriteAsync(string environment, string folder)
     {

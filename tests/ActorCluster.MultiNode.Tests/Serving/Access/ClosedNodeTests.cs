@@ -111,6 +111,29 @@ public sealed class ClosedNodeTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_service_that_owns_no_name_is_shown_only_with_its_own_permission()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        var body = JsonNode.Parse("""
+            {"stage": "running", "build": "1", "release": "0.11.0", "defaults": "0.11", "silenceTimeoutMs": 30000, "parts": []}
+            """);
+        using var reported = await _http.PutAsJsonAsync($"http://{node.Http}/v1/services/payroll/instances/first", body);
+        reported.EnsureSuccessStatusCode();
+        await node.Node.EnableAuthAsync();
+        await node.Node.AddUserAsync("pay", Permission("read +services/payroll"));
+        await node.Node.AddUserAsync("ann", Permission("readwrite +topics/*"));
+
+        await Eventually.HoldsAsync("its user sees it", async () => (await ServicesOfAsync("pay")).Contains("payroll"));
+        Assert.DoesNotContain("payroll", await ServicesOfAsync("ann"));
+
+        async Task<string> ServicesOfAsync(string user)
+        {
+            using var response = await SendAsync(HttpMethod.Get, node, "/v1/services", node.Node.TokenOf(user));
+            return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        }
+    }
+
     public void Dispose() => _http.Dispose();
 
     private async Task<bool> LogOutAsync(ServedNode node, string token)
