@@ -320,7 +320,7 @@ public sealed class ClusterClientTests
         Assert.Equal((true, true, 2), (flag.Value, flag.IsReached, flag.Nodes.Count));
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster.Shared.Counter("visits").IncrementAsync(5));
         const string enable = "POST /v1/shared/flags/beta?level=all&within=2000ms";
-        Assert.Equal([enable, enable, """POST /v1/shared/counters/visits?level=one {"add":5}"""], node.Calls);
+        Assert.Equal([enable, enable, """POST /v1/shared/counters/visits?level=majority {"add":5}"""], node.Calls);
     }
 
     [Fact]

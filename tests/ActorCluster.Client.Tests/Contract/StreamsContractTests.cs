@@ -105,7 +105,7 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
         Assert.True(result is { Batches: [{ FirstOffset: 1 }], Forgotten: [{ ErasedEvents: 2, HasKeyWrites: true, ArchivedUntil: null }] });
         Assert.True(await cluster.CommitAsync(commit) is { IsRepeat: true, Forgotten: [{ ErasedEvents: 0 }] });
         await AssertRefusedAsync(
-            ErrorCodes.Invalid, () => cluster.Streams.Of<Account>(Name).UpdateAsync("ann", "request", _ => [new Deposited(5)]));
+            ErrorCodes.NotFound, () => cluster.Streams.Of<Account>(Name).UpdateAsync("ann", "request", _ => [new Deposited(5)]));
         Assert.Equal("bob", (await cluster.Topics.ReadAsync(Name).SingleAsync()).Key);
     }
 

@@ -11,6 +11,7 @@ namespace ActorCluster.MultiNode.Tests.Hosting;
 public sealed class FirstStartTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+    private readonly string _member = ServedNode.Member("n1");
 
     private string Data => Path.Combine(_root, "data");
 
@@ -65,7 +66,7 @@ public sealed class FirstStartTests : IDisposable
     {
         var backup = Path.Combine(_root, "backup");
         await WriteAsync("Development", "original");
-        await MemberCommands.ToolAsync(0, "snapshot", "salvage", backup, "--from", Path.Combine(_root, "original", "node"));
+        await MemberCommands.ToolAsync(0, "snapshot", "salvage", backup, "--from", Path.Combine(_root, "original", "n1"));
         await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", Data);
         await WriteAsync("Production", "data");
         Array.ForEach(Directory.GetDirectories(Data), folder => Directory.Delete(folder, recursive: true));
@@ -78,7 +79,7 @@ public sealed class FirstStartTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment, ContentRootPath = _root });
         builder.Configuration.AddInMemoryCollection([new("ActorCluster:DataDirectory", folder)]);
-        builder.Services.AddActorCluster();
+        builder.Services.AddActorCluster(options => options.Hocon = _member);
         using var host = builder.Build();
         await Task.Run(() => host.StartAsync());
         var revision = await host.Services.GetRequiredService<IActorCluster>().Keys.PutAsync("key", "value");

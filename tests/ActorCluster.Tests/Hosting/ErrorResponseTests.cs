@@ -83,10 +83,12 @@ public sealed class ErrorResponseTests
     {
         await using var app = await StartAsync(Declare);
 
-        await AssertAsync(app, "422 refused", (_, _, _) => throw new DivideByZeroException());
-        await AssertAsync(app, "402 refused", (_, _, _) => throw new OverflowException());
-        await AssertAsync(app, "422 refused", (_, _, _) => throw new TimeoutException("too late"));
+        await AssertAsync(app, "422 refused", (_, _, _) => throw new SoldOutException());
+        await AssertAsync(app, "402 refused", (_, _, _) => throw new UnpaidException());
+        await AssertAsync(app, "422 refused", (_, _, _) => throw new LateException());
         Assert.Contains("too late", await (await app.GetTestClient().GetAsync("/")).Content.ReadAsStringAsync());
+        _endpoint = (_, _, _) => throw new DivideByZeroException();
+        await Assert.ThrowsAsync<DivideByZeroException>(() => app.GetTestClient().GetAsync("/"));
         await app.StopAsync();
     }
 
@@ -105,8 +107,8 @@ public sealed class ErrorResponseTests
     }
 
     private static void Declare(IServiceCollection services) => services.UseActorClusterTestNode()
-        .AddActorClusterService("shop").AddRefusal<ArithmeticException>().AddRefusal<OverflowException>(status: 402)
-        .AddWorkflows(tasks => tasks.AddActivityFunc("nothing", _ => true)).AddOrdinaryOutcome<TimeoutException>();
+        .AddActorClusterService("shop").AddRefusal<ArithmeticException>().AddRefusal<UnpaidException>(status: 402)
+        .AddWorkflows(tasks => tasks.AddActivityFunc("nothing", _ => true)).AddOrdinaryOutcome<LateException>();
 
     private static Task<string> StartWorkflowAsync(DurableTaskClient workflows) =>
         workflows.ScheduleNewOrchestrationInstanceAsync("any", new StartOrchestrationOptions("one"));
@@ -134,4 +136,10 @@ public sealed class ErrorResponseTests
         await app.StartAsync();
         return app;
     }
+
+    private sealed class SoldOutException : ArithmeticException;
+
+    private sealed class UnpaidException : ArithmeticException;
+
+    private sealed class LateException() : Exception("too late");
 }

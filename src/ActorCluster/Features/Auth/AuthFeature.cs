@@ -14,7 +14,12 @@ internal sealed class AuthFeature : ServedFeature
     {
         if (replica is { IsDefault: true, Settings.RequiresLogins: true })
         {
-            var first = new FirstLogin(Path.GetDirectoryName(replica.Settings.DataDirectory)!, replica, replica.View.Auth);
+            var first = new FirstLogin(Path.GetDirectoryName(replica.Settings.DataDirectory)!, replica, replica.View.Auth)
+            {
+                AgreeOnFormatIfNewAsync = cancellation => replica.View is { Machine.Revision: 1, Counts: { Topics: 0, UnfinishedSagas: 0 } }
+                    ? replica.Formats.CanUseAsync(Core.Formats.LogFormat.Known, cancellation).AsTask()
+                    : Task.CompletedTask,
+            };
             replica.Background.Add(new("the first login of root", TaskRole.ServingReplica, first.RunAsync));
         }
     }

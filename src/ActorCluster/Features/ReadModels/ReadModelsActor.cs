@@ -32,12 +32,12 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         {
             LogScope.Of(Context).Events.Subscribe(Self, typeof(TopicAdvanced));
             LogScope.Of(Context).Events.Subscribe(Self, typeof(StreamsErased));
+            LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
         }
 
         if (models.Any(state => state.Model.Source.Kind == SourceKind.Sagas))
         {
             LogScope.Of(Context).Events.Subscribe(Self, typeof(SagaTouched));
-            LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
         }
 
         if (parts.Store.IsShared || models.Count == 0 || File.Exists(databaseFile))
@@ -60,7 +60,11 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             case StreamsErased erased:
                 Wake(SourceKind.Topic, erased.Topic);
                 break;
-            case SagaTouched or Contracts.StateReplaced:
+            case Contracts.StateReplaced:
+                Wake(SourceKind.Topic, null); // The new state may have erasures, and no further event.
+                Wake(SourceKind.Sagas, null);
+                break;
+            case SagaTouched:
                 Wake(SourceKind.Sagas, null);
                 break;
             case Adopt:

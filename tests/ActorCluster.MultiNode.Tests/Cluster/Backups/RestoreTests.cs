@@ -138,6 +138,8 @@ public sealed class RestoreTests : IDisposable
             events.AddRange((await NextAsync(watch.ResponseStream)).Events);
         }
 
+        // The restored cluster has raised its revision.
+        events.FindAll(each => each.Kv.ModRevision == last).ForEach(each => each.Kv.ModRevision = 0);
         return events;
     }
 

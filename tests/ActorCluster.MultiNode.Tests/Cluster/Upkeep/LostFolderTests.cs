@@ -79,6 +79,9 @@ public sealed class LostFolderTests : IAsyncLifetime
         var found = await StartAnewAsync();
 
         await _desk.WhenAsync(HealthStatus.Unhealthy, "this client", known, found);
+        using var http = new HttpClient { DefaultRequestHeaders = { { "actorcluster-ancestry", known } } };
+        using var refused = await http.GetAsync($"http://{_cluster.Nodes[0].Http}/v1/topics");
+        Assert.Equal(503, (int)refused.StatusCode);
         await _desk.StartAsync(_cluster.Endpoints, adopts: known);
         await _desk.WhenAsync(HealthStatus.Unhealthy, "the database", known, found);
         Assert.Contains(found, (await Assert.ThrowsAsync<ActorClusterException>(() => _desk.PlaceAsync("later"))).Message);

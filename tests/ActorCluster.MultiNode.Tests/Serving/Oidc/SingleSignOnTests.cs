@@ -255,7 +255,7 @@ public sealed class SingleSignOnTests(Chromium browser) : IClassFixture<Chromium
             await node.StartAsync();
             await Eventually.HoldsAsync("root exists", () => node.Node.Replica.View.Auth.Stored.IsEnabled);
             await node.Node.AddUserAsync("shop", TestUsers.Permission("readwrite shop/*"));
-            await node.Node.Replica.Formats.CanUseAsync(Core.Formats.LogFormat.Known, default);
+            await Eventually.HoldsAsync("logouts count", () => node.Node.Replica.Formats.HasAgreedOn(Core.Formats.LogFormat.Known));
             var dashboard = $"https://{node.Http}/ui";
             await _provider.StartAsync(dashboard);
 

@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Replication.Requests;
 using ActorCluster.Replication.Roles;
 using ActorCluster.Snapshots;
@@ -119,11 +120,15 @@ public sealed class MemberActorSpec : PatientTestKit
         GivenSnapshot(3);
         GivenSnapshot(9);
 
-        // The one through 9 is of entries that a crash has taken away.
+        // The one through 9 is of lost entries, which an operator has given up.
+        var folder = Directory.CreateTempSubdirectory("actorcluster-test-");
+        File.WriteAllText(Path.Combine(folder.FullName, "lost-writes.accepted"), LostWrites.OfEntries(new(7), new(9)));
+        _member.LossFolder = folder.FullName;
         _member.Start(LogThrough(6), N1);
 
         AwaitAssert(() => Assert.Equal(3, _member.View.Member.Snapshot.Value));
         Assert.Equal(Id(1, 4), _member.PersistUntilApplied().Entries[0].Id);
+        folder.Delete(recursive: true);
     }
 
     [Fact]

@@ -40,6 +40,9 @@ internal sealed class MemberFixture
 
     public NodeFault Fault { get; }
 
+    /// <summary>Where an only voter looks for an accepted loss.</summary>
+    public string LossFolder { get; set; } = "";
+
     public SeededFolder Snapshots { get; } = new("n1");
 
     public NodeSettings Settings { get; private set; }
@@ -76,7 +79,7 @@ internal sealed class MemberFixture
             null)
         {
             Mark = new("", new InstantDisk().OpenNote, View, Akka.Event.NoLogger.Instance),
-            Losses = new("", Fault, Akka.Event.NoLogger.Instance),
+            Losses = new(LossFolder, Fault, Akka.Event.NoLogger.Instance),
             Limits = new(MaxBacklogBytes, _ => true),
             PutSnapshotsAside = _ => { },
         };
