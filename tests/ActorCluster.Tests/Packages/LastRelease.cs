@@ -48,6 +48,21 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
                 File.WriteAllText(file, DefaultsArgument().Replace(text, ""));
             }
         }
+
+        // Several embedded members need "init", and a shared write that must work in a minority asks for one node.
+        const string Init = "dotnet run -c Release --project src/ActorCluster.Server -- init --data ../Orders/Service/node-data";
+        const string Permit = """await File.WriteAllBytesAsync(Path.Combine(folder, "new-cluster"), []);""";
+        Edit("src/docs/tutorial.md", "cd ../Orders/Service\n", $"{Init}\ncd ../Orders/Service\n");
+        Edit("src/docs/tutorial.md", ".IncrementAsync()", ".IncrementAsync(1, SharedLevel.One)");
+        Edit("src/examples/ActorCluster.Bank/Split.cs", "using var split", $"{Permit} using var split");
+
+        void Edit(string file, string before, string after)
+        {
+            if (Path.Combine(folder, file) is var path && File.Exists(path))
+            {
+                File.WriteAllText(path, File.ReadAllText(path).Replace(before, after, StringComparison.Ordinal));
+            }
+        }
     }
 
     /// <summary>Packs the release's libraries once, and returns the options with which a project takes those instead of today's.</summary>

@@ -165,7 +165,10 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         var output = await RunProgramAsync(
             packed,
             FragmentHost.Around(fragments, $"AddActorClusterClient(\"{cluster.Client}\")"),
-            [.. addresses.Zip(FreeAddresses(addresses.Length), (name, address) => $"--ActorCluster:Members:n1:{name}={address}")]);
+            [
+                "--environment=Development",
+                .. addresses.Zip(FreeAddresses(addresses.Length), (name, address) => $"--ActorCluster:Members:n1:{name}={address}"),
+            ]);
         Assert.All(Page.Blocks.Where(block => block.Language == "text"), shown => Assert.Contains(shown.Code, output));
     }
 

@@ -32,7 +32,7 @@ public sealed class PackagesSpec(PackedClone packed)
             using Akka.Hosting;
             using Microsoft.DurableTask.Client;
 
-            var builder = Host.CreateApplicationBuilder();
+            var builder = Host.CreateApplicationBuilder(["--environment=Development"]);
             builder.Services.AddActorClusterService("greeter");
             builder.Services.AddActorCluster(options => options.Hocon = args[1]);
             builder.Services.AddAkka("app", akka => akka.WithActorClusterLease());
