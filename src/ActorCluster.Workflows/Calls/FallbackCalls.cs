@@ -1,4 +1,6 @@
 using ActorCluster.Workflows.Calls;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Steps;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -33,12 +35,16 @@ public static class FallbackCalls
 
         // The SDK would give each of its own retries the first attempt's tags.
         var retries = new OwnRetries(activity.Caller, options?.Retry);
-        var once = (options ?? new()) with { Retry = null };
+        var once = TypedCalls.WithVersion(options ?? new(), activity.Version)! with { Retry = null };
+
+        // Only our worker can keep an input's text for the later attempts.
+        object? sent = RunningTurn.Current is null ? input : new StepInput(TypedValues.InTurn(input));
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await activity.CallAsync(input, attempt == 1 ? once.WithTag(FallbackTag, "true") : once);
+                var tagged = attempt == 1 ? once.WithTag(FallbackTag, "true") : once;
+                return await activity.Caller.CallActivityAsync<TOutput>(activity.Name, sent, tagged);
             }
             catch (TaskFailedException refusal) when (attempt == 1 && refusal.FailureDetails.ErrorType == RefusalType)
             {

@@ -11,6 +11,8 @@ namespace ActorCluster.Workflows;
 /// </summary>
 public static class TypedCalls
 {
+    private const string OwnIdTag = "actorcluster.own-id";
+
     /// <summary>Names an activity that is registered with <c>AddActivity&lt;TActivity&gt;()</c>.</summary>
     public static ITaskHandle<TaskOrchestrationContext, TActivity> Activity<TActivity>(this TaskOrchestrationContext context)
         where TActivity : ITaskActivity => Handle<TaskOrchestrationContext, TActivity>(context);
@@ -37,26 +39,42 @@ public static class TypedCalls
     }
 
     /// <summary>Runs the workflow as a child, and returns its result. <see cref="SubOrchestrationOptions"/> can give it an ID.</summary>
-    /// <exception cref="TaskFailedException">The child has failed, or was terminated.</exception>
+    /// <remarks>The child replaces an ended instance with that ID only if this workflow's instance has started that one too.</remarks>
+    /// <exception cref="TaskFailedException">The child has failed or was terminated, or its ID is taken.</exception>
     public static Task<TOutput> CallAsync<TInput, TOutput>(
         this ITaskHandle<TaskOrchestrationContext, TaskOrchestrator<TInput, TOutput>> child, TInput input, TaskOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(child);
+        if (options is SubOrchestrationOptions { InstanceId: not null })
+        {
+            options = options.WithTag(OwnIdTag, "true");
+        }
+
         return child.Caller.CallSubOrchestratorAsync<TOutput>(child.Name, TypedValues.InTurn(input), WithVersion(options, child.Version));
     }
 
-    /// <summary>Starts an instance, and returns its ID.</summary>
+    /// <summary>
+    /// Starts an instance, and returns its ID. An ID runs once for as long as its instance is kept: a repeat with the same input starts
+    /// nothing, and returns the ID.
+    /// </summary>
     /// <param name="workflow">The workflow.</param>
     /// <param name="input">The instance's input.</param>
-    /// <param name="options">The instance's ID, tags and time of start.</param>
+    /// <param name="options">
+    /// The instance's ID, tags and time of start. With <c>WithDedupeStatuses</c>, the call replaces an instance that has any other status.
+    /// </param>
     /// <param name="cancellation">Ends the wait for the response.</param>
+    /// <exception cref="DurableTask.Core.Exceptions.OrchestrationAlreadyExistsException">The ID has another workflow or input.</exception>
     public static Task<string> StartAsync<TInput, TOutput>(
         this ITaskHandle<DurableTaskClient, TaskOrchestrator<TInput, TOutput>> workflow, TInput input,
         StartOrchestrationOptions? options = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(workflow);
-        return workflow.Caller.ScheduleNewOrchestrationInstanceAsync(
-            workflow.Name, TypedValues.In(workflow.Caller, input), WithVersion(options, workflow.Version), cancellation);
+        var client = workflow.Caller;
+        TypedValues.In(client, input);
+        options = WithVersion(options, workflow.Version);
+        return options is { InstanceId.Length: > 0, DedupeStatuses: null }
+            ? SingleStart.RunAsync(client, workflow.Name, input, options, cancellation)
+            : client.ScheduleNewOrchestrationInstanceAsync(workflow.Name, input, options, cancellation);
     }
 
     /// <summary>As <see cref="WorkflowClientExtensions.StartOrSignalAsync"/>. Returns whether the call has started the instance.</summary>

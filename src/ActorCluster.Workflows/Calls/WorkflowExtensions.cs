@@ -56,11 +56,16 @@ public static class WorkflowExtensions
 
     private static async Task<CommitResult> CommitUntilAcceptedAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
     {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(commit);
+
+        // The input keeps its first message, so a retry sends nothing that the code has added to the commit since the call.
+        var input = new CommitInput(commit);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await CallCommitAsync(context, activity, commit);
+                return await CallCommitAsync(context, activity, input);
             }
             catch (ActorClusterException refusal) when (IsRetried(context, refusal.Code, attempt))
             {
@@ -79,13 +84,11 @@ public static class WorkflowExtensions
         _ => CommitPauses.NeedsTime(code),
     };
 
-    private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
+    private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, CommitInput input)
     {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(commit);
         try
         {
-            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit));
+            var result = await context.CallActivityAsync<JsonElement>(activity, input);
             return result.Read<CommitResult>() with { SagaIds = [] };
         }
         catch (TaskFailedException failure)

@@ -22,7 +22,7 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
     /// <summary>For the calls that the Durable Task protocol lacks.</summary>
     internal ClusterCalls Calls => services.GetRequiredService<ClusterChannel>().Calls!;
 
-    internal DurableTaskClientOptions Options => services.GetRequiredService<IOptionsMonitor<GrpcDurableTaskClientOptions>>().Get(Name);
+    internal GrpcDurableTaskClientOptions Options => services.GetRequiredService<IOptionsMonitor<GrpcDurableTaskClientOptions>>().Get(Name);
 
     public override DurableEntityClient Entities => field ??= new ScopedEntityClient(_inner.Entities);
 

@@ -23,14 +23,14 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn
             return Inner.CallActivityAsync<T>(name, input, options); // The SDK refuses this mistake, which a step would hide.
         }
 
-        var step = new Step(input, ScopePart.Current);
+        var step = new Step(input as StepInput ?? new(input), ScopePart.Current);
         return Inner.CallActivityAsync<T>(name, step, OptionsOf(step, options));
     }
 
     /// <summary>Only a compensation's child gets its scope, so that a cancel spares it.</summary>
     public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null)
     {
-        var step = new Step(input, ScopePart.Current is { IsCompensation: true } part ? part : null);
+        var step = new Step(new(input), ScopePart.Current is { IsCompensation: true } part ? part : null);
         return Inner.CallSubOrchestratorAsync<T>(orchestratorName, step, OptionsOf(step, options));
     }
 

@@ -18,7 +18,8 @@ internal sealed class StepConverter(DataConverter values) : DataConverter, IOwnC
     public override string? Serialize(object? value)
     {
         OpenWait.StopInterruptedRetry();
-        var own = Unwrap(value);
+        var (step, own) = Unwrap(value);
+        step?.BeginAttempt();
 
         // The cluster refuses the activities of a canceled scope by their tag.
         if (own?.GetType() != typeof(object[]))
@@ -26,7 +27,7 @@ internal sealed class StepConverter(DataConverter values) : DataConverter, IOwnC
             ScopePart.Current?.ThrowIfCanceled();
         }
 
-        return values.Serialize(own);
+        return step is null ? values.Serialize(own) : step.Input.TextBy(values, own);
     }
 
     public override object? Deserialize(string? data, Type targetType) =>
@@ -35,18 +36,10 @@ internal sealed class StepConverter(DataConverter values) : DataConverter, IOwnC
     public override T? Deserialize<T>(string? data)
         where T : default => values.Deserialize<T>(data);
 
-    private static object? Unwrap(object? value)
+    private static (Step? Step, object? Value) Unwrap(object? value) => value switch
     {
-        switch (value)
-        {
-            case Step child:
-                child.BeginAttempt();
-                return child.Input;
-            case object[] and [Step activity]: // The SDK wraps an activity's input in such an array.
-                activity.BeginAttempt();
-                return new[] { activity.Input };
-            default:
-                return value;
-        }
-    }
+        Step child => (child, child.Input.Value),
+        object[] and [Step activity] => (activity, new[] { activity.Input.Value }), // The SDK wraps an activity's input in such an array.
+        _ => (null, value),
+    };
 }

@@ -44,7 +44,7 @@ internal sealed class TurnSteps
     {
         foreach (var action in response.Actions)
         {
-            if (action.ScheduleTask is { } activity && _byAction.GetValueOrDefault(action.Id)?.Input is T input)
+            if (action.ScheduleTask is { } activity && _byAction.GetValueOrDefault(action.Id)?.Input.Value is T input)
             {
                 yield return (activity, input);
             }

@@ -21,6 +21,9 @@ internal static class WorkflowTags
     /// <summary>The value of <see cref="Undoes"/> for code that is marked as cleanup. No scope has this name.</summary>
     public const string Cleanup = "actorcluster.cleanup";
 
+    /// <summary>On a child's start: it replaces no instance but an earlier child of the same parent.</summary>
+    public const string OwnId = "actorcluster.own-id";
+
     /// <summary>On an instance's end: its failure is an ordinary outcome, and needs no operator.</summary>
     public const string Ordinary = "actorcluster.ordinary";
 

@@ -85,6 +85,12 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>A circuit's probe always takes the oldest untried call.</summary>
     public bool ProbesOldestUntriedCall => agreedFormat < LogFormat.DeclaredOutcomes;
 
+    /// <summary>A child workflow replaces any ended instance that has its ID.</summary>
+    public bool ReplacesForeignChildren => agreedFormat < LogFormat.SafeRules;
+
+    /// <summary>Two executions of one workflow instance can have turns with the same time.</summary>
+    public bool RepeatsTurnTimes => agreedFormat < LogFormat.SafeRules;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

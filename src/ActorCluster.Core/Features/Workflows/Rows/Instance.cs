@@ -35,6 +35,9 @@ internal enum RewindReach : byte
 /// <summary>The small row of a workflow instance, which every event rewrites.</summary>
 internal sealed class Instance(string id, string name)
 {
+    /// <summary>An <see cref="EarliestTurnUnixMs"/> that is further ahead comes from a clock that has been set back since.</summary>
+    private const long MaxTurnLeadMs = 60_000;
+
     public string Id => id;
 
     public string Name => name;
@@ -113,6 +116,9 @@ internal sealed class Instance(string id, string name)
 
     /// <summary>Whether it has replaced an instance with the same ID, workflow and input, as a restart or a child's retry does.</summary>
     public bool IsRepeat { get; set; }
+
+    /// <summary>No turn of the execution shows its code an earlier time. It is 0 in an ID's first execution.</summary>
+    public long EarliestTurnUnixMs { get; private set; }
 
     public FlowClass Flow { get; set; } = FlowClass.Default;
 
@@ -194,6 +200,7 @@ internal sealed class Instance(string id, string name)
             instance.FailingSince = reader.IsAtEnd ? 0 : reader.Number();
             instance.LastFailure = reader.IsAtEnd ? 0 : reader.Number();
             instance.IsRepeat = !reader.IsAtEnd && reader.Flag();
+            instance.EarliestTurnUnixMs = reader.IsAtEnd ? 0 : reader.Number();
         }
 
         return instance;
@@ -216,6 +223,17 @@ internal sealed class Instance(string id, string name)
         var parent = worker.Defaults == 0 || Parent is null ? null : find(Parent.Id);
         return Math.Min(worker.Defaults, parent?.Defaults ?? worker.Defaults);
     }
+
+    /// <summary>The time that the code sees in a turn that begins at a time of the log.</summary>
+    public long TurnTimeAt(long unixMs) => EarliestTurnUnixMs - unixMs is > 0 and <= MaxTurnLeadMs ? EarliestTurnUnixMs : unixMs;
+
+    /// <summary>
+    /// Puts the turns of the execution that begins now after all turns of the ID's previous one. The SDKs derive GUIDs and the IDs of
+    /// children from the instance's ID, the turn's time and a counter that each execution begins again. So two rounds in one millisecond
+    /// would get the same ones. A row of format 7 has no place for this time.
+    /// </summary>
+    public void FollowTurnsOf(Instance previous, long nowUnixMs) =>
+        EarliestTurnUnixMs = IsFromFormat7 ? 0 : previous.TurnTimeAt(nowUnixMs) + 1;
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -248,19 +266,25 @@ internal sealed class Instance(string id, string name)
             writer.Flag(HoldsSlot);
         }
 
-        if (Defaults != 0 || FailingSince != 0 || IsRepeat)
+        var hasPredecessor = IsRepeat || EarliestTurnUnixMs != 0;
+        if (Defaults != 0 || FailingSince != 0 || hasPredecessor)
         {
             writer.Number(Defaults);
         }
 
-        if (FailingSince != 0 || IsRepeat)
+        if (FailingSince != 0 || hasPredecessor)
         {
             writer.Numbers(FailingSince, LastFailure);
         }
 
-        if (IsRepeat)
+        if (hasPredecessor)
         {
-            writer.Flag(true);
+            writer.Flag(IsRepeat);
+        }
+
+        if (EarliestTurnUnixMs != 0)
+        {
+            writer.Number(EarliestTurnUnixMs);
         }
 
         return writer.Written;

@@ -48,6 +48,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         && HistoryMark.Of(instance) == History
         && workflows.Work.Find(WorkKey.TurnOf(instance.Id)) is not { IsFlagged: true }
         && AtUnixMs >= Math.Max(instance.UpdatedUnixMs, workflows.NowUnixMs - MaxAgeMs) && AtUnixMs <= workflows.NowUnixMs
+        && instance.TurnTimeAt(AtUnixMs) == AtUnixMs
         && ChangedCode.ErrorIn(Response, instance, workflows.Store) is null;
 
     /// <summary>Closes the activity. Its result goes straight into the history, so the inbox and the turn need no rows.</summary>

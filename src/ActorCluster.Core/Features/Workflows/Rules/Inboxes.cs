@@ -111,7 +111,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
         }
 
         instance.HasUrgentEvents &= count < instance.Inbox.Count;
-        return turn with { Messages = count };
+        return turn with { Messages = count, SinceUnixMs = instance.TurnTimeAt(turn.SinceUnixMs) };
     }
 
     private static long PauseMsOf(Instance instance) => instance is

@@ -15,7 +15,8 @@ internal class Lifecycle(WorkflowStore workflows)
         string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended, bool prefersCurrentVersion = false)
     {
         var isRepeat = false;
-        if (workflows.Instances.Find(id) is { } earlier)
+        var earlier = workflows.Instances.Find(id);
+        if (earlier is not null)
         {
             if (!replaces.Has(earlier.Status))
             {
@@ -45,7 +46,7 @@ internal class Lifecycle(WorkflowStore workflows)
             instance.NeedsSlot = true;
         }
 
-        BeginExecution(instance, start);
+        BeginExecution(instance, earlier, start);
         return true;
     }
 
@@ -68,7 +69,7 @@ internal class Lifecycle(WorkflowStore workflows)
         workflows.Instances.Announce(instance.Id);
         workflows.Index.Remove(instance);
         instance.TakesCurrentVersion = string.IsNullOrEmpty(action.Version) && CurrentVersion.FollowsContinue(workflows, instance, worker);
-        BeginExecution(instance, start with
+        BeginExecution(instance, previous: instance, start with
         {
             Data = action.Data,
             Version = action.Version is null or "" ? start.Version : action.Version,
@@ -262,9 +263,14 @@ internal class Lifecycle(WorkflowStore workflows)
         Erasures.NotePurge(workflows.Context);
     }
 
-    private void BeginExecution(Instance instance, WorkflowEvent start)
+    private void BeginExecution(Instance instance, Instance? previous, WorkflowEvent start)
     {
         var now = workflows.NowUnixMs;
+        if (previous is not null && !workflows.Context.Earlier.RepeatsTurnTimes)
+        {
+            instance.FollowTurnsOf(previous, now);
+        }
+
         var started = start with { Kind = WorkflowEventKind.Started, TaskId = WorkflowEvent.NoTask, AtUnixMs = now, Target = null };
         (instance.ExecutionId, instance.Version) = ($"{now:x16}{workflows.Totals.NextNumber():x16}", start.Version);
         (instance.UpdatedUnixMs, instance.OpenTasks, instance.TraceSpan) = (now, 0, null);

@@ -313,18 +313,27 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     private void StartChild(WorkflowEvent action, WorkflowSender parent)
     {
         (instance.OpenTasks, instance.HasWaits) = (instance.OpenTasks + 1, true);
-        if (action.Failure is null && workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
+        var refusal = action.Failure ?? RefusalOfForeignId(action);
+        if (refusal is null && workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
         {
             workflows.Work.AwaitChild(new(KeyOf(action), WorkKind.Child, action.Target!) { Undoes = ScopeUndoneBy(action) });
             workflows.Descendants.Add(instance, workflows.Instances.Find(action.Target!)!);
         }
         else
         {
-            var failure = action.Failure
-                ?? new(WorkflowFailure.TakenIdType, $"workflow instance '{action.Target}' exists and has not ended");
+            var failure = refusal ?? new(WorkflowFailure.TakenIdType, $"workflow instance '{action.Target}' exists and has not ended");
             var result = new WorkflowEvent(WorkflowEventKind.ChildFailed) { TaskId = action.TaskId, Failure = failure };
             workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result);
         }
+    }
+
+    /// <summary>A parent can start its own child again, as a retry or its next round does.</summary>
+    private WorkflowFailure? RefusalOfForeignId(WorkflowEvent child)
+    {
+        var isGuarded = child.Tag(WorkflowTags.OwnId) != "" && !workflows.Context.Earlier.ReplacesForeignChildren;
+        return isGuarded && workflows.Instances.Find(child.Target!) is { } earlier && earlier.Parent?.Id != instance.Id
+            ? new(WorkflowFailure.TakenIdType, $"workflow instance '{child.Target}' exists already, and is no child of '{instance.Id}'")
+            : null;
     }
 
     /// <summary>A retry under the same number takes over a step that was given up.</summary>
