@@ -273,7 +273,8 @@ public sealed class ClusterClientTests
         var answer = await cluster.QueryAsync("select * from t where a = 'x & y'");
         Assert.Equal(["a", "b", "c", "d"], answer.Columns);
         Assert.Equal([1L, 1.5, "x & y", null], Assert.Single(answer.Rows));
-        Assert.StartsWith("""POST /v1/query {"sql":"select * from t""", node.Calls.Single()); // A URL cannot hold a long query.
+        Assert.StartsWith(
+            """POST /v1/query?acceptIncomplete=true {"sql":"select * from t""", node.Calls.Single()); // A URL cannot hold a long query.
     }
 
     [Fact]

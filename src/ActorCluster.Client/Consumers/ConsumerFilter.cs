@@ -23,12 +23,12 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
     public TopicFilter? Own => field ??= definition.Options.Group is { } settings ? WithEnumNumbers(settings.Filter ?? new()) : null;
 
     /// <summary>A refusal is no failure: the group may have been deleted.</summary>
-    public async Task DeclareAsync(bool mayCreate, CancellationToken cancellation)
+    public async Task DeclareAsync(CancellationToken cancellation)
     {
         try
         {
             var ignored = (definition.Methods as DeclaredMethods)?.IgnoredTypes.Take(MaxHandledTypes).ToArray();
-            var declaration = new MemberDeclaration(member, Own, definition.Methods.HandledTypes.Take(MaxHandledTypes), mayCreate)
+            var declaration = new MemberDeclaration(member, Own, definition.Methods.HandledTypes.Take(MaxHandledTypes))
             {
                 IgnoredTypes = ignored is [] ? null : ignored,
             };
@@ -64,7 +64,7 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
             {
                 if (!_isDeclared || _mayHaveExpired)
                 {
-                    await DeclareAsync(mayCreate: false, stop).ConfigureAwait(false);
+                    await DeclareAsync(stop).ConfigureAwait(false);
                 }
             }
             catch (ActorClusterException unavailable)

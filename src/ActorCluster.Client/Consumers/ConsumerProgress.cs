@@ -57,8 +57,7 @@ internal sealed class ConsumerProgress(TimeProvider time, TimeSpan stallTimeout)
             return null;
         }
 
-        var blocks = failing.RetryAt is null && group is { Options.BlockKey: true, DeadLetters: > 0 }
-            && group.Members.All(member => member.Held == 0);
+        var blocks = failing.RetryAt is null && group.BlockedKeys > 0 && group.Members.All(member => member.Held == 0);
         if (blocks)
         {
             return $"the dead letter at offset {failing.Offset} blocks its key until it is redriven or discarded: {failing.Reason}";

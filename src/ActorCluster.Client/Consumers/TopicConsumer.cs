@@ -36,7 +36,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
     public HandlerSlots Slots { get; private init; } = new(definition.Options.Concurrency);
 
     /// <inheritdoc cref="TopicConsumerOptions.From"/>
-    public TopicStart From { get; init; } = definition.Options.From;
+    public TopicStart From { get; init; } = definition.Options.From ?? TopicStart.First;
 
     public long Deliveries => Interlocked.Read(ref _deliveries);
 
@@ -92,7 +92,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
             _hasJoined = true;
         }
 
-        return Slots.Count > 0 || group is null or { Lag: > 0 };
+        return Slots.Count > 0 || group is null || group.Lag > group.BlockedKeys + group.Waiting;
     }
 
     /// <summary>Starts no further handler, gives the running ones their time, and leaves the group.</summary>
@@ -184,7 +184,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
 
         if (_hasJoined)
         {
-            await Filter.DeclareAsync(mayCreate: false, _stopping.Token).ConfigureAwait(false);
+            await Filter.DeclareAsync(_stopping.Token).ConfigureAwait(false);
             return;
         }
 
@@ -204,22 +204,27 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
     private async Task ConfigureAsync()
     {
         var (topic, group, options, _) = definition;
-        var exists = await GetGroupAsync(_stopping.Token).ConfigureAwait(false) is not null;
-        if (exists)
+        var stored = await GetGroupAsync(_stopping.Token).ConfigureAwait(false);
+        if (stored is not null)
         {
             // This comes first, or the other members would take the stored filter for an operator's, and follow it.
-            await Filter.DeclareAsync(mayCreate: false, _stopping.Token).ConfigureAwait(false);
+            await Filter.DeclareAsync(_stopping.Token).ConfigureAwait(false);
         }
 
-        if (options.Group is not null || (From != TopicStart.First && !exists))
+        if (options.Group is { } given)
         {
-            var settings = options.Group is { Filter: not null } given ? given with { Filter = Filter.Own } : options.Group ?? new();
+            var settings = given with { BlockKey = given.BlockKey ?? true, Filter = given.Filter is null ? null : Filter.Own };
             await _topics.ConfigureGroupAsync(topic, group, settings, From, _stopping.Token).ConfigureAwait(false);
         }
-
-        if (!exists)
+        else if (stored is not { Options.BlockKey: true })
         {
-            await Filter.DeclareAsync(mayCreate: true, _stopping.Token).ConfigureAwait(false);
+            // This update keeps an operator's other settings, and needs no more permissions than receiving does.
+            await _topics.UpdateGroupAsync(topic, group, new() { BlockKey = true }, From, _stopping.Token).ConfigureAwait(false);
+        }
+
+        if (stored is null)
+        {
+            await Filter.DeclareAsync(_stopping.Token).ConfigureAwait(false);
         }
     }
 
@@ -330,7 +335,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
             var calls = new GroupCalls(client.Calls.Bound(), definition.Topic, definition.Group, Member)
             {
                 OnePerKey = true,
-                MayCreate = !_hasJoined,
+                MayCreate = false,
             };
             return new GroupReceiver(calls, client.Calls.Time, () => Slots.Free) { Answered = Answered, IsConcurrent = true }
                 .ReceiveAsync(CancellationToken.None);
@@ -339,9 +344,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
         // A decorator has only the public calls. With one event in each response, a key's events do not overlap either.
         if (!await GroupExistsAsync().ConfigureAwait(false))
         {
-            await (_hasJoined
-                ? throw new InvalidOperationException($"topic '{definition.Topic}' has no group '{definition.Group}'")
-                : _topics.ConfigureGroupAsync(definition.Topic, definition.Group, new(), default, _stopping.Token)).ConfigureAwait(false);
+            throw new InvalidOperationException($"topic '{definition.Topic}' has no group '{definition.Group}'");
         }
 
         Answered(hasLeader: true, generation: 0);

@@ -24,12 +24,18 @@ public sealed class TopicConsumerOptions
     /// </summary>
     public bool SkipOtherTypes { get; set; }
 
-    /// <summary>Replaces the group's settings, such as attempts and back-off, when the host starts. Null leaves them unchanged.</summary>
+    /// <summary>
+    /// Replaces the group's settings, such as attempts and back-off, when the host starts. Null leaves them unchanged. Either way, a dead
+    /// letter holds back the later events of its key, unless <see cref="GroupSettings.BlockKey"/> is false here.
+    /// </summary>
     /// <remarks>The filter belongs to this consumer: it keeps no event from another version of the application.</remarks>
     public GroupSettings? Group { get; set; }
 
-    /// <summary>Where the group begins if it does not exist yet; the first event by default.</summary>
-    public TopicStart From { get; set; }
+    /// <summary>
+    /// Where the group begins if it does not exist yet. Null means the first event, but fails the start if the group is new to a service
+    /// that has run before, and the topic has events.
+    /// </summary>
+    public TopicStart? From { get; set; }
 
     /// <summary>
     /// The spaces to serve, such as <c>acme</c> or <c>tenant-*,demo</c>, including later ones; null: that of the host's client. Each has

@@ -143,7 +143,8 @@ public static class ActorClusterConsumerServices
         var log = new ConsumerLog(logger, $"{space.Name}/{definition.Topic}", definition.Group);
 
         // A new tenant may publish before this process has noticed it.
-        var from = space.IsNew && definition.Options.From == TopicStart.Now ? TopicStart.First : definition.Options.From;
+        var given = definition.Options.From ?? TopicStart.First;
+        var from = space.IsNew && given == TopicStart.Now ? TopicStart.First : given;
         return new(new TopicConsumer(definition, HostCluster.Of(space.Cluster), services, log) { From = from });
     }
 }

@@ -6,7 +6,7 @@ public interface IReadModelsClient
     /// <summary>Runs one SELECT.</summary>
     /// <param name="sql">With parameters such as <c>$id</c>.</param>
     /// <param name="parameters">Their values: an object such as <c>new { id = 7 }</c>, or a dictionary.</param>
-    /// <param name="maxRows">The answer is cut after so many rows; null: as many as the node allows.</param>
+    /// <param name="maxRows">Accepts an answer that is cut after so many rows. Without it, a result beyond the node's limit throws.</param>
     /// <param name="level">How fresh the answer must be; null: linearizable.</param>
     /// <param name="cancellationToken">Gives up.</param>
     Task<QueryTable> QueryAsync(

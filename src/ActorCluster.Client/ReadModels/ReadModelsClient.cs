@@ -18,7 +18,9 @@ internal sealed class ReadModelsClient : IReadModelsClient
         string sql, object? parameters = null, int? maxRows = null, ReadLevel? level = null, CancellationToken cancellationToken = default)
     {
         var body = Json.Of(new { sql, parameters = Json.Parse("parameters", SqlValues.Of(_calls.Values).Write(parameters)), maxRows });
-        var request = new ApiRequest(HttpMethod.Post, "/v1/query", body, level);
+
+        // The table refuses its rows until the caller has accepted what they lack.
+        var request = new ApiRequest(HttpMethod.Post, "/v1/query?acceptIncomplete=true", body, level);
 
         // Each node has its own copy of the tables, so a query that is fresh at any node spares the leader.
         var calls = level is null || level.NeedsLeader ? _calls.WithoutLeaders() : _calls;

@@ -120,7 +120,9 @@ public sealed record GroupSettings
     /// <summary>Where dead letters are published.</summary>
     public string? DeadLetterTopic { get; init; }
 
-    /// <summary>Whether later events of a dead letter's key wait until it is redriven or discarded.</summary>
+    /// <summary>
+    /// Whether later events of a dead letter's key wait until it is redriven or discarded. For <c>AddConsumer</c>, null means true.
+    /// </summary>
     public bool? BlockKey { get; init; }
 
     /// <summary>Where the cluster pushes the events.</summary>
@@ -173,7 +175,7 @@ public sealed record TransactionSummary(string Id, long FirstOffset, DateTimeOff
 
 /// <summary>Where a consumer group stands.</summary>
 /// <param name="Group">Its name.</param>
-/// <param name="Position">Every event up to this offset is acknowledged, a dead letter, or removed.</param>
+/// <param name="Position">Every event up to this offset is acknowledged, removed, or a dead letter that blocks no key.</param>
 /// <param name="Lag">How many events are still to be done.</param>
 /// <param name="DeadLetters">How many dead letters can be redriven.</param>
 /// <param name="Missed">How many events retention removed before the group had done them.</param>
@@ -191,6 +193,12 @@ public sealed record GroupSummary(
     /// <summary>How many events expired before the group had done them.</summary>
     public long Expired { get; init; }
 
+    /// <summary>How many of its dead letters block their keys.</summary>
+    public int BlockedKeys { get; init; }
+
+    /// <summary>How many events wait behind those dead letters. A new event counts once a member has asked for events.</summary>
+    public int Waiting { get; init; }
+
     /// <summary>Whether the filter in <see cref="Options"/> comes from a consumer's code, and so ends with that code.</summary>
     public bool FilterIsDeclared { get; init; }
 
@@ -204,8 +212,8 @@ public sealed record FailingEventSummary(long Offset, int Failures, string Reaso
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
 public sealed record GroupMemberSummary(string Member, long Generation, int Held);
 
-/// <summary>Which events a member wants, and whether a missing group is created for it.</summary>
-internal sealed record MemberDeclaration(string Member, TopicFilter? Filter, IEnumerable<string> HandledTypes, bool Create)
+/// <summary>Which events a member wants.</summary>
+internal sealed record MemberDeclaration(string Member, TopicFilter? Filter, IEnumerable<string> HandledTypes)
 {
     public string[]? IgnoredTypes { get; init; }
 }

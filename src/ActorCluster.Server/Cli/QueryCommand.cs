@@ -19,8 +19,12 @@ internal static class QueryCommand
         var output = new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json", "csv");
         var values = new Option<string[]>("--param", "-p") { Description = "For $NAME: NAME=TEXT, or NAME:=JSON for a number or null" };
-        var rows = new Option<int>("--max-rows") { Description = "The row limit. Default: the node's limit" }.Between(1, 1_000_000);
-        var command = new Command("query", "Queries the read models with SQL") { sql, output, values, rows };
+        var rows = new Option<int>("--max-rows") { Description = "Print only this many rows" }.Between(1, 1_000_000);
+        var incomplete = new Option<bool>("--accept-incomplete")
+        {
+            Description = "Print a result that lacks skipped events or rows beyond the node's limit, instead of failing",
+        };
+        var command = new Command("query", "Queries the read models with SQL") { sql, output, values, rows, incomplete };
         var levels = new ReadOptions(command);
         return command.OnCluster(async (client, parsed, cancellation) =>
         {
@@ -29,11 +33,12 @@ internal static class QueryCommand
             int? maxRows = parsed.GetValue(rows) is > 0 and var limit ? limit : null;
 
             // A GET is repeated at another node, and nodes of every release take it.
-            var path = $"/v1/query?sql={Uri.EscapeDataString(text)}";
+            var accepts = parsed.GetValue(incomplete) ? "acceptIncomplete=true" : null;
+            var path = $"/v1/query?sql={Uri.EscapeDataString(text)}{accepts?.Insert(0, "&")}";
             var body = JsonSerializer.Serialize(new { sql = text, parameters, maxRows });
             var answer = parameters.Count == 0 && maxRows is null && path.Length <= LongestPath
                 ? await levels.Apply(client, parsed).GetAsync(path, cancellation)
-                : await levels.Apply(client, parsed).CallAsync(HttpMethod.Post, "/v1/query", body, cancellation);
+                : await levels.Apply(client, parsed).CallAsync(HttpMethod.Post, $"/v1/query{accepts?.Insert(0, "?")}", body, cancellation);
             Warn(answer);
             Print(answer, parsed.GetValue(output));
             return ExitCodes.Ok;

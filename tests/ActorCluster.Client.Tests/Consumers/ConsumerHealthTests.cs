@@ -33,7 +33,7 @@ public sealed class ConsumerHealthTests : ConsumerTestBase
     public async Task A_dead_letter_that_blocks_its_key_and_a_pause_are_reported()
     {
         await using var host = await StartAsync(services =>
-            ScriptedHandler.Add(services, FailAsync, options => options.Group = new() { MaxAttempts = 1, BlockKey = true }));
+            ScriptedHandler.Add(services, FailAsync, options => options.Group = new() { MaxAttempts = 1 }));
         await host.Cluster.Topics.PublishAsync("t", NewEvent.Of("", "k", 1));
         await host.Clock.SettleAsync();
         Assert.Contains("the dead letter at offset 1 blocks its key", (await HealthAsync(host.Services)).Description);

@@ -55,7 +55,7 @@ public sealed class DispatchTests : ConsumerTestBase
     {
         await using var host = await StartAsync(services => services.AddConsumer<Recorder<Labeled>>("t", "g"));
         var renamed = new NewEvent(nameof(Labeled), "k", """{"amount":5,"customer":"ann"}""");
-        await host.Cluster.Topics.PublishAsync("t", [renamed, NewEvent.For("k", new Labeled(5, null))]);
+        await host.Cluster.Topics.PublishAsync("t", [renamed, NewEvent.For("other", new Labeled(5, null))]);
         await host.Clock.SettleAsync();
 
         Assert.Equal([new Labeled(5, null)], Handled);

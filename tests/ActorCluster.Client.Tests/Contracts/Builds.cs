@@ -20,7 +20,8 @@ internal sealed record Build(Action<IServiceCollection> Add)
     public Action<ActorClusterServiceOptions>? Declare { get; init; }
 
     /// <summary>A build that has a handler of these events.</summary>
-    public static Build Of<TEvent>(string group = "mail") => new(services => services.AddConsumer<Reader<TEvent>>(group));
+    public static Build Of<TEvent>(string group = "mail", TopicStart? from = null) =>
+        new(services => services.AddConsumer<Reader<TEvent>>(group, options => options.From = from));
 
     public Build And(Action<IServiceCollection> more) => this with { Add = Add + more };
 

@@ -26,7 +26,8 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
         ["Insert an enum member with a new number"] = To(new Numbered.OrderPlaced(1, Numbered.Status.Shipped)),
         ["Add an event class"] = To<AddedClass.IOrderEvent>(new AddedClass.OrderPaid()),
         ["Replace a class, with an [upcast](../reference/aggregates.md#change-an-event-class)"] = To(new Upcasted.OrderPriced("1 EUR")),
-        ["Add a handler"] = new(Earlier.And(Build.Of<First.OrderPlaced>("welcome").Add), "the group is new, and would get 1 old events"),
+        ["Add a handler, with [`From`](consumers.md#a-new-group)"] =
+            new(Earlier.And(Build.Of<First.OrderPlaced>("welcome", TopicStart.First).Add), "the group is new, and would get 1 old events"),
         ["Insert an enum member in the middle"] = Refused<Inserted.OrderPlaced>("orders/OrderPlaced.status: 2 was Canceled, is Shipped"),
         ["Rename an enum member"] = Refused<RenamedValue.OrderPlaced>("orders/OrderPlaced.status: 2 was Canceled, is Withdrawn"),
         ["Reuse the number of a removed enum member"] = Refused<Reused.OrderPlaced>("2 was Canceled, is Shipped") with

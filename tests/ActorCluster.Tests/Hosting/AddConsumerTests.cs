@@ -20,8 +20,11 @@ public sealed class AddConsumerTests
     [InlineData(true, 3)]
     public async Task Each_event_reaches_its_method_in_its_own_scope_or_becomes_a_dead_letter(bool skipsOthers, int deadLetters)
     {
-        await using var host = await StartAsync(services =>
-            services.AddScoped<UnitOfWork>().AddConsumer<Orders>("t", "g", options => options.SkipOtherTypes = skipsOthers));
+        await using var host = await StartAsync(services => services.AddScoped<UnitOfWork>().AddConsumer<Orders>("t", "g", options =>
+        {
+            options.SkipOtherTypes = skipsOthers;
+            options.Group = new() { BlockKey = false };
+        }));
         NewEvent[] events =
         [
             NewEvent.Of("placed", "k", new Placed(5)), new("placed", "k", """{"total":"many"}"""), new("placed", "k", "null"),

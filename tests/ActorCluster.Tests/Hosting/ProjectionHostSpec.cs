@@ -36,7 +36,7 @@ public sealed class ProjectionHostSpec : IDisposable
         Assert.Null((await topics.PublishAsync("orders", [new NewEvent("sold", "tea", "{}"u8.ToArray()), new NewEvent("sold", "tea", "7"u8.ToArray())])).Failure);
         var table = await host.Services.GetRequiredService<ActorCluster.Client.IReadModelsClient>()
             .QueryAsync("SELECT item, total FROM sales");
-        Assert.Equal(["tea", 3L], Assert.Single(table.Rows));
+        Assert.Equal(["tea", 3L], Assert.Single(table.AcceptIncomplete().Rows));
         var models = host.Services.GetRequiredService<ClusterNode>().Queries;
         await Eventually.HoldsAsync("the status follows the commit", () => models.Status().Single().Position.Value > 0);
         var status = Assert.Single(models.Status());

@@ -96,7 +96,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 GET /v1/schedules/s?next=2
         200 GET /v1/schedules?prefix=s
         200 DELETE /v1/schedules/s
-        200 GET /v1/query?sql=select+id,null,1.5+from+kept&maxRows=1
+        200 GET /v1/query?sql=select+id,null,1.5+from+kept&maxRows=1&acceptIncomplete=true
         200 GET /v1/query?sql=select+1&format=csv
         200 POST /v1/query {"sql": "select $a", "parameters": {"a": 1}}
         200 GET /v1/read-models

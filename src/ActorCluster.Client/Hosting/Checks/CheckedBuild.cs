@@ -15,6 +15,9 @@ internal sealed record CheckedBuild(ServiceIdentity? Service, IReadOnlyList<Serv
     /// <summary>Null if nothing is recorded, or if the host is no named service.</summary>
     public ContractHistory? History { get; private set; }
 
+    /// <inheritdoc cref="History"/>
+    public NewGroups? NewGroups => History is null ? null : new(Service!.Name, History, Contract);
+
     public bool ComparesContracts => Service is not null;
 
     public static async Task<CheckedBuild> OfAsync(IServiceProvider host, ActorClusterClient cluster)

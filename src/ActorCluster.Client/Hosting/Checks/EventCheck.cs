@@ -28,7 +28,11 @@ internal static class EventCheck
             or { Where.Count: > 0 };
         var taken = 0L;
         await RunAsync(run, subject, consumer.Topic, position, Read, isFiltered).ConfigureAwait(false);
-        if (group is null)
+        if (run.Build.NewGroups?.RefusalOf(consumer, summary) is { } refusal)
+        {
+            run.Add(subject, CheckOutcome.Break, $"the service would not start: {refusal}", summary!.Events);
+        }
+        else if (group is null)
         {
             // A sample has not seen all events.
             var count = run.Sample is null || consumer.Options.From == TopicStart.Now ? taken : summary?.Events ?? 0;

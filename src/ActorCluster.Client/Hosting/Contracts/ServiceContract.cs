@@ -1,3 +1,4 @@
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
@@ -69,7 +70,7 @@ internal sealed class ServiceContract : IHostedWork
     public static void AddTo(IServiceCollection services) =>
         services.AddSingleton<ServiceContract>().AddSingleton<IHostedWork>(host => host.GetRequiredService<ServiceContract>());
 
-    /// <exception cref="InvalidOperationException">The build changes a meaning without declaring that, or the nodes are older.</exception>
+    /// <exception cref="InvalidOperationException">A change or a group's start is not declared, or the nodes are older.</exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
         if (_calls is { IsInProcess: true } && _services.GetService<EmbeddedCluster>() is { } embedded)
@@ -145,6 +146,14 @@ internal sealed class ServiceContract : IHostedWork
                 + $"AddActorClusterService.{Environment.NewLine}{string.Join(Environment.NewLine, undeclared)}";
     }
 
+    private async Task<string?> RefusalOfGroupsAsync(
+        Contract build, ContractHistory history, ClusterCalls calls, CancellationToken cancellation)
+    {
+        var refusals = await new NewGroups(_identity.Name, history, build)
+            .FindRefusalsAsync(_services.GetServices<ConsumerDefinition>(), calls, cancellation).ConfigureAwait(false);
+        return refusals.Count == 0 ? null : string.Join(Environment.NewLine, refusals);
+    }
+
     /// <summary>
     /// Finds a renamed service, which the cluster would refuse only after the takeover. A known service is not asked for this, because
     /// the contracts do not show which names it has taken over.
@@ -199,7 +208,8 @@ internal sealed class ServiceContract : IHostedWork
 
         var build = await _build.Value.ConfigureAwait(false);
         var stored = await new ContractCalls(calls, _identity).ReadAsync(cancellation).ConfigureAwait(false);
-        var refusal = RefusalOf(build, stored.History);
+        var refusal = RefusalOf(build, stored.History)
+            ?? (_isCompared ? null : await RefusalOfGroupsAsync(build, stored.History, calls, cancellation).ConfigureAwait(false));
         if (refusal is not null && !OnlyWarns)
         {
             _refusal = refusal;

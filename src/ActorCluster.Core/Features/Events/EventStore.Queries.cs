@@ -88,9 +88,13 @@ internal sealed partial class EventStore
 
     /// <summary>The position of each group. Any thread may ask, while the store changes.</summary>
     internal IEnumerable<GroupPosition> GroupPositions() =>
-        _topics.Values.SelectMany(
-            topic => topic.Groups.Values, (topic, group) =>
-            new GroupPosition(topic.Name, group.Name, group.Position) { DeadLetters = group.DeadLetters.Count, Missed = group.Missed });
+        _topics.Values.SelectMany(topic => topic.Groups.Values, (topic, group) => new GroupPosition(topic.Name, group.Name, group.Position)
+        {
+            DeadLetters = group.DeadLetters.Count,
+            BlockedKeys = group.Backlog.BlockingCount,
+            Waiting = group.Backlog.WaitingCount,
+            Missed = group.Missed,
+        });
 
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values

@@ -191,7 +191,7 @@ internal static class GroupCommand
 
     private static void Print(JsonElement group)
     {
-        PrintFields(group, [.. Fields, "expired", "paused", "kafka", "filterProblem"]);
+        PrintFields(group, [.. Fields, "blockedKeys", "waiting", "expired", "paused", "kafka", "filterProblem"]);
         if (group.TryGetProperty("failing", out var failing))
         {
             Stdio.Out.WriteLine("\nThe next event has failed:");

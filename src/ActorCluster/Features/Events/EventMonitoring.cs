@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Machine;
 using ActorCluster.Telemetry;
 using static ActorCluster.Telemetry.Metric;
@@ -32,6 +33,30 @@ internal static class EventMonitoring
         }
     }
 
+    public static IEnumerable<string> WaitingWarnings(IEnumerable<GroupPosition> positions, bool withCauses)
+    {
+        const string Remedy = "run 'actorcluster group redrive', or discard the dead letters";
+        var groups = positions.Where(each => each.BlockedKeys > 0).OrderByDescending(Stopped).ThenBy(each => (each.Topic, each.Group));
+        if (groups.Where(each => each.Waiting > 0).ToList() is [_, ..] waiting)
+        {
+            var count = PlainText.Count(waiting.Sum(each => (long)each.Waiting), "event waits", "events wait");
+            yield return $"{count} behind dead letters{Name(waiting)}: {Remedy}";
+        }
+
+        if (groups.Where(each => Stopped(each) >= GroupBacklog.MaxOpen / 2).ToList() is [_, ..] filling)
+        {
+            var limit = PlainText.Count(GroupBacklog.MaxOpen, "blocked event", "blocked events");
+            yield return $"{PlainText.Count(filling.Count, "group has", "groups have")} at least half of the {limit} at which all keys stop"
+                + $"{Name(filling)}: {Remedy}";
+        }
+
+        static int Stopped(GroupPosition group) => group.BlockedKeys + group.Waiting;
+
+        string Name(List<GroupPosition> some) => withCauses
+            ? $" ({string.Join(", ", some.Take(MaxGroupsNamed).Select(each => $"{each.Waiting} of {each.Topic} for {each.Group}"))})"
+            : "";
+    }
+
     public static IEnumerable<GroupPosition> GroupsShownTo(Viewer viewer, NodeView view) =>
         view.Counts?.GroupPositions().Where(each => viewer.MayRead($"+topics/{each.Topic}")) ?? [];
 
@@ -39,8 +64,9 @@ internal static class EventMonitoring
         from each in groups
         where each.DeadLetters > 0
         orderby each.DeadLetters descending, each.Topic, each.Group
+        let waiting = each.Waiting > 0 ? $", and {PlainText.Count(each.Waiting, "event waits", "events wait")} behind" : ""
         select new Concern(
-            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
+            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}{waiting}",
             $"topic?name={each.Topic}"),
         more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "groups?problem=dead"));
 

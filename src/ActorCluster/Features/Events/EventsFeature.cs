@@ -50,7 +50,8 @@ internal sealed class EventsFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         Concerns(replica).Select(warning => warning.Text).Concat(replica.Services.Get<BlockedTopics>().Warnings(withCauses))
-            .Concat(EventMonitoring.MissedWarnings(replica.View, withCauses));
+            .Concat(EventMonitoring.MissedWarnings(replica.View, withCauses))
+            .Concat(EventMonitoring.WaitingWarnings(replica.View.Counts?.GroupPositions() ?? [], withCauses));
 
     public override IEnumerable<Concern> Concerns(Replica replica) =>
         replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();

@@ -25,7 +25,7 @@ public abstract class ProductHost : IAsyncLifetime
         .AddConsumer<Scripted>("wishes", consumer =>
         {
             consumer.Concurrency = 32;
-            consumer.Group = new() { MaxAttempts = 1 };
+            consumer.Group = new() { MaxAttempts = 1, BlockKey = false };
         }));
 
     public async Task DisposeAsync() => await Host.DisposeAsync();

@@ -115,13 +115,16 @@ public sealed class EventTextsSpec(EventTextsSpec.WithReadModel shared) : IClass
     }
 
     [Fact]
-    public async Task AQueryThatPrintsOnlyAPartSaysSo()
+    public async Task AQueryPrintsAPartOnlyIfThatIsAccepted()
     {
         const string numbers = "with recursive n(i) as (select 1 union all select i + 1 from n where i < {0}) select i, 9e999 from n";
         var whole = await RunAsync("", "query", numbers.Replace("{0}", "10000"), "--output", "json");
         Assert.Equal((0, ""), (whole.ExitCode, whole.Error));
         Assert.Contains("[10000,\"Infinity\"]", whole.Output);
-        var part = await RunAsync("", "query", numbers.Replace("{0}", "10001"), "--output", "json");
+        var refused = await RunAsync("", "query", numbers.Replace("{0}", "10001"), "--output", "csv");
+        Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
+        Assert.Contains("the result is incomplete: the query has more than 10000 rows", refused.Error);
+        var part = await RunAsync("", "query", numbers.Replace("{0}", "10001"), "--output", "json", "--accept-incomplete");
         Assert.StartsWith("only the first 10000 rows are shown; there are more", part.Error);
         Assert.Equal(0, part.ExitCode);
     }

@@ -79,7 +79,8 @@ public sealed class ReadModelAccessTests(PostgresServer server)
             using var saga = new StringContent("""{"definition": {"name": "wait", "steps": [{"name": "a", "signal": "go"}]}}""");
             using var started = await http.PostAsync("sagas", saga);
             Assert.True(started.IsSuccessStatusCode, await started.Content.ReadAsStringAsync());
-            Assert.Equal([i, 0L], (await client.QueryAsync("select count(*), (select count(*) from hidden) from runs")).Rows[0]);
+            var counts = await client.QueryAsync("select count(*), (select count(*) from hidden) from runs");
+            Assert.Equal([i, 0L], counts.AcceptIncomplete().Rows[0]);
         }
 
         var typed = await client.ReadModels.QueryAsync("select *, 1 = 1 as is_sold from events where unit_price = $p", new { p = 19.99m });

@@ -253,8 +253,11 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         await node.CallAsync(201, "POST kept/events", """{"id": "d"}""");
         Assert.Equal("""[["c",2],["d",2]]""", await RowsAsync());
 
-        async Task<string> RowsAsync() =>
-            $"{(await node.CallAsync(200, "GET /v1/query?sql=select+id,events+from+kept,_skipped+order+by+id")).GetProperty("rows")}";
+        async Task<string> RowsAsync()
+        {
+            const string Query = "GET /v1/query?sql=select+id,events+from+kept,_skipped+order+by+id&acceptIncomplete=true";
+            return $"{(await node.CallAsync(200, Query)).GetProperty("rows")}";
+        }
     }
 
     [Fact]

@@ -93,16 +93,41 @@ public sealed class ProjectedClassesTests
     }
 
     [Fact]
-    public async Task Rows_are_not_given_as_objects_if_the_limit_of_the_node_has_cut_them()
+    public async Task Rows_are_not_given_if_the_limit_of_the_node_has_cut_them()
     {
         const string sql = "select id from visits";
         await using var host = await StartAsync();
         await host.Cluster.Topics.PublishAsync("visits", [.. Enumerable.Range(0, 6).Select(key => new NewEvent("", $"{key}", "{}"))]);
 
-        Assert.Contains("maxRows: 5", Assert.Throws<InvalidOperationException>((await host.Cluster.QueryAsync(sql)).As<string>).Message);
+        var cut = await host.Cluster.QueryAsync(sql);
+
+        AssertIncomplete(cut, "more than 5 rows");
+        Assert.Equal((5, 5), (cut.AcceptIncomplete().Rows.Count, cut.AcceptIncomplete().As<string>().Count));
         Assert.Equal(5, (await host.Cluster.ReadModels.QueryAsync(sql, maxRows: 5)).As<string>().Count);
         Assert.Equal(2, (await host.Cluster.ReadModels.QueryAsync(sql, maxRows: 2)).As<string>().Count);
         Assert.Equal(5, (await host.Cluster.QueryAsync($"{sql} limit 5")).As<string>().Count);
+    }
+
+    [Fact]
+    public async Task Rows_are_not_given_if_their_read_model_has_skipped_an_event()
+    {
+        const string sql = "select cents from prices";
+        await using var host = await StartAsync();
+        await host.Cluster.Topics.PublishAsync("prices", "tea", new TillFilled(1));
+        await host.Cluster.Topics.PublishAsync("prices", new NewEvent("TillFilled", "egg", """{"cents":0.5}"""));
+
+        var table = await host.Cluster.QueryAsync(sql);
+
+        AssertIncomplete(table, "read model prices has skipped 1 of its events");
+        AssertIncomplete(await host.Cluster.ReadModels.QueryAsync(sql, maxRows: 1), "has skipped");
+        Assert.Equal([1], table.AcceptIncomplete().As<int>());
+        Assert.Empty((await host.Cluster.QueryAsync("select id from visits")).Rows);
+    }
+
+    private static void AssertIncomplete(ActorCluster.Client.QueryTable table, string gap)
+    {
+        Assert.Contains(gap, Assert.Throws<InvalidOperationException>(() => table.Rows).Message);
+        Assert.Contains(gap, Assert.Throws<InvalidOperationException>(table.As<string>).Message);
     }
 
     private static Task<ActorClusterTestHost> StartAsync() =>

@@ -110,8 +110,8 @@ internal sealed partial class ConsumerGroup
             switch (Backlog.Find(offset))
             {
                 case { } blocking when isKept:
-                    (blocking.IsBlocking, blocking.Deliveries, blocking.Failures, blocking.History) = (false, 0, 0, []);
-                    Backlog.Set(blocking, null, 0);
+                    (blocking.Deliveries, blocking.Failures, blocking.History) = (0, 0, []);
+                    Backlog.SetBlocking(blocking, false);
                     break;
                 case { } blocking:
                     Backlog.Remove(blocking);
@@ -200,10 +200,9 @@ internal sealed partial class ConsumerGroup
         topic.Keys.NoteCopy(failed.Key, target.Name, offset);
         target.Retain(nowUnixMs);
         DeadLetters[open.Offset] = open.Copy = new DeadLetter(target.Name, offset, open.Key);
-        open.IsBlocking = Options.BlockKey && open.Key != GroupMembers.NoKey;
-        if (open.IsBlocking)
+        if (Options.BlockKey && open.Key != GroupMembers.NoKey)
         {
-            Backlog.Set(open, null, 0);
+            Backlog.SetBlocking(open, true);
         }
         else
         {

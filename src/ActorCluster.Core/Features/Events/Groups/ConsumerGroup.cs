@@ -201,12 +201,15 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         Failing = Failing,
         IsPaused = IsPaused,
         Expired = Expired,
+        BlockedKeys = Backlog.BlockingCount,
+        Waiting = Backlog.WaitingCount,
         HasDeclaredFilter = Interests.OwnsGroupFilter,
     };
 
     public GroupProgress Progress() => new(topic.Name, name, Lag - CountNextIgnored())
     {
         DeadLetters = DeadLetters.Count,
+        Waiting = Backlog.WaitingCount,
         DeadLetterTopic = DeadLetters.Count > 0 ? DeadLetterTopic : null,
         Failing = Failing,
         IsPaused = IsPaused,

@@ -21,6 +21,7 @@ internal sealed class GroupBacklog(long position, long scanned)
     private readonly SortedSet<(long DueUnixMs, long Offset)> _timers = [];
     private readonly SortedSet<(long DueUnixMs, long Offset)> _askedPauses = [];
     private readonly SortedDictionary<long, string> _assignments = [];
+    private int _stoppedCount;
 
     public GroupMembers Members { get; } = new();
 
@@ -38,6 +39,12 @@ internal sealed class GroupBacklog(long position, long scanned)
     public long HeapBytes { get; private set; }
 
     public int HeldCount { get; private set; }
+
+    /// <summary>How many dead letters block their keys. Any thread may read it.</summary>
+    public int BlockingCount { get; private set; }
+
+    /// <summary>How many events wait behind those dead letters. Any thread may read it.</summary>
+    public int WaitingCount => Math.Max(0, _stoppedCount - BlockingCount);
 
     public int ReadyWithoutKey => _readyForAll.Count;
 
@@ -98,7 +105,18 @@ internal sealed class GroupBacklog(long position, long scanned)
             OutOfOrder += Inversions(open.Previous, open);
         }
 
+        BlockingCount += open.IsBlocking ? 1 : 0;
+        MarkStoppedFrom(open);
         Index(open);
+    }
+
+    /// <summary>Makes an event that no member holds block its key, or frees it.</summary>
+    public void SetBlocking(OpenEvent open, bool isBlocking)
+    {
+        BlockingCount += (isBlocking ? 1 : 0) - (open.IsBlocking ? 1 : 0);
+        open.IsBlocking = isBlocking;
+        MarkStoppedFrom(open);
+        Set(open, null, 0);
     }
 
     /// <summary>The event after <see cref="Scanned"/> is done without being opened.</summary>
@@ -148,10 +166,13 @@ internal sealed class GroupBacklog(long position, long scanned)
         _assignments.Remove(open.Offset);
         _afterPosition.Remove(open.Offset);
         OutOfOrder += Inversions(open.Previous, open.Next) - Inversions(open.Previous, open) - Inversions(open, open.Next);
+        BlockingCount -= open.IsBlocking ? 1 : 0;
+        _stoppedCount -= open.IsStopped ? 1 : 0;
         open.Previous?.Next = open.Next;
         if (open.Next is { } next)
         {
             next.Previous = open.Previous;
+            MarkStoppedFrom(next);
             IndexReady(next);
         }
         else if (open.Previous is { } previous)
@@ -205,6 +226,22 @@ internal sealed class GroupBacklog(long position, long scanned)
     private IEnumerable<OpenEvent> ReadyOf(GroupMember member) => member.Ready.Select(offset => _open[offset]);
 
     private void Advance() => Position = Math.Min(Scanned, LowestOf(_afterPosition) - 1);
+
+    /// <summary>It ends at the first mark that is right already, so only a new or an ended block walks through a chain.</summary>
+    private void MarkStoppedFrom(OpenEvent first)
+    {
+        for (var open = first; open is not null; open = open.Next)
+        {
+            var isStopped = open.IsBlocking || open.Previous is { IsStopped: true };
+            if (isStopped == open.IsStopped)
+            {
+                return;
+            }
+
+            open.IsStopped = isStopped;
+            _stoppedCount += isStopped ? 1 : -1;
+        }
+    }
 
     private void Index(OpenEvent open)
     {

@@ -9,6 +9,12 @@ internal readonly record struct GroupPosition(string Topic, string Group, Offset
     /// <summary>How many of its dead letters can be redriven.</summary>
     public int DeadLetters { get; init; }
 
+    /// <inheritdoc cref="GroupStatus.BlockedKeys"/>
+    public int BlockedKeys { get; init; }
+
+    /// <inheritdoc cref="GroupStatus.Waiting"/>
+    public int Waiting { get; init; }
+
     /// <summary>How many events were removed before it had handled them, since that was last dismissed.</summary>
     public long Missed { get; init; }
 }

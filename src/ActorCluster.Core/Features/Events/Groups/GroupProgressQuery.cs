@@ -20,6 +20,9 @@ internal sealed record GroupProgress(string Topic, string Group, long Lag)
 {
     public int DeadLetters { get; init; }
 
+    /// <inheritdoc cref="GroupStatus.Waiting"/>
+    public int Waiting { get; init; }
+
     public string? DeadLetterTopic { get; init; }
 
     public FailingEvent? Failing { get; init; }

@@ -20,6 +20,9 @@ internal sealed class OpenEvent(long offset, ulong key)
     /// <summary>It is a dead letter for which its key waits.</summary>
     public bool IsBlocking { get; set; }
 
+    /// <summary>It is such a dead letter, or comes after one in its chain.</summary>
+    public bool IsStopped { get; set; }
+
     public int Deliveries { get; set; }
 
     /// <summary>Of the <see cref="ReceiveNext"/> that has made its last delivery; otherwise 0.</summary>

@@ -94,6 +94,12 @@ internal sealed record GroupStatus(
     /// <summary>How many events expired before the group had done them.</summary>
     public long Expired { get; init; }
 
+    /// <summary>How many of its dead letters block their keys.</summary>
+    public int BlockedKeys { get; init; }
+
+    /// <summary>How many events wait behind those dead letters, among the events that the group has looked at.</summary>
+    public int Waiting { get; init; }
+
     /// <summary>Whether its filter is one that a member has declared.</summary>
     internal bool HasDeclaredFilter { get; init; }
 

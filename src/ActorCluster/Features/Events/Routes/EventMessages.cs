@@ -91,14 +91,17 @@ internal sealed record GroupReply(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Expired = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Kafka = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FilterIsDeclared = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? FilterProblem = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? FilterProblem = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int BlockedKeys = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Waiting = 0)
 {
     public static GroupReply Of(GroupStatus group, Offset last) => new(
         group.Position,
         last.Value,
         group.Delivery is { } held ? new(held.Member, held.Last.Value, DateTimeOffset.FromUnixTimeMilliseconds(held.UntilUnixMs)) : null,
         group.Group, Exists: true, group.Lag, group.DeadLetters, group.Missed, group.Members, group.Options, group.Failing,
-        group.IsPaused, group.Expired, group.KafkaGroup is not null, group.HasDeclaredFilter);
+        group.IsPaused, group.Expired, group.KafkaGroup is not null, group.HasDeclaredFilter,
+        BlockedKeys: group.BlockedKeys, Waiting: group.Waiting);
 }
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>

@@ -64,11 +64,19 @@ internal static class EventRoutes
     private static AccessRule OfGroupManager { get; } =
         Request(ValueTask (caller, context) => ManagementPermissions.RequireGroupManagerAsync(caller, context.Topic(), context.Group()));
 
-    private static AccessRule OfGroupSettings { get; } = Request(async ValueTask (caller, context) =>
+    private static AccessRule OfGroupSettings { get; } = Request(CheckGroupSettingsAsync);
+
+    /// <summary>A consumer that does not manage its topic may still create its group, and make its dead letters block their keys.</summary>
+    private static AccessRule OfGroupUpdate { get; } = Request(async ValueTask (caller, context) =>
     {
-        await ManagementPermissions.RequireGroupManagerAsync(caller, context.Topic(), context.Group());
-        var options = await PeekAsync(context, request => request.BodyAsync<GroupOptions>());
-        ManagementPermissions.RequireOptions(caller, context.Topic(), options);
+        var isManager = caller.Grants.AllowManaging(NamedPermissions.ManagementOf(context.Topic()));
+        if (!isManager && OptionRequests.OnlyBlocksKeys(await PeekAsync(context, request => request.JsonOrEmptyAsync().AsTask())))
+        {
+            await CheckGroupAsync(caller, context.Topic(), context.Group());
+            return;
+        }
+
+        await CheckGroupSettingsAsync(caller, context);
     });
 
     /// <summary>A transaction can span topics, so managing one of them is not enough to abort it.</summary>
@@ -163,7 +171,7 @@ internal static class EventRoutes
             new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
         web.Strict("PUT", Group, api => api.ConfigureAsync, OfGroupSettings, Audited.As("group.configure"),
             Configuring("configureGroup", "Creates a group or replaces its options", typeof(GroupOptions), From));
-        web.Strict("PATCH", Group, api => api.ConfigureAsync, OfGroupSettings, Audited.As("group.configure"),
+        web.Strict("PATCH", Group, api => api.ConfigureAsync, OfGroupUpdate, Audited.As("group.configure"),
             Configuring("updateGroup", "Creates a group or changes some of its options", typeof(Client.GroupSettings), From));
         web.Strict("DELETE", Group, api => api.DeleteAsync, OfGroupManager, Audited.As("group.delete"),
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
@@ -201,6 +209,13 @@ internal static class EventRoutes
 
     private static RouteDescription Configuring(string id, string summary, Type options, params QueryParameter[] query) =>
         new(id, summary, typeof(ConfiguredReply), options) { IsBodyOptional = true, Query = query, Statuses = [200, 201] };
+
+    private static async ValueTask CheckGroupSettingsAsync(Caller caller, HttpContext context)
+    {
+        await ManagementPermissions.RequireGroupManagerAsync(caller, context.Topic(), context.Group());
+        var options = await PeekAsync(context, request => request.BodyAsync<GroupOptions>());
+        ManagementPermissions.RequireOptions(caller, context.Topic(), options);
+    }
 
     private static async ValueTask CheckBatchesAsync(Caller caller, HttpContext context)
     {

@@ -19,6 +19,11 @@ internal static class OptionRequests
         await HttpReplies.WriteAsync(context, reply, isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
+    /// <summary>Whether a body sets nothing but <c>"blockKey": true</c>.</summary>
+    public static bool OnlyBlocksKeys(JsonElement body) => body.ValueKind == JsonValueKind.Object
+        && body.EnumerateObject().Where(option => option.Value.ValueKind != JsonValueKind.Null).ToList() is [var only]
+        && only.NameEquals("blockKey") && only.Value.ValueKind == JsonValueKind.True;
+
     private static TopicChange Only(TopicChange change, ChangedOptions given) =>
         change is ConfigureTopic topic ? topic with { Only = given } : (ConfigureGroup)change with { Only = given };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Access;
+using ActorCluster.Client.ReadModels;
 using ActorCluster.Http;
 using ActorCluster.ReadModels.Parameters;
 using ActorCluster.ReadModels.Queries;
@@ -13,18 +14,20 @@ namespace ActorCluster.ReadModels.Routes;
 /// <summary><c>/v1/query</c>: read-only SQL on the read models.</summary>
 internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySettings settings)
 {
+    public const string AcceptIncomplete = "acceptIncomplete";
+
     private const string ParameterPrefix = "param.";
 
     private int MaxRows => settings.MaxRows;
 
-    /// <summary><c>GET /v1/query?sql=&amp;param.NAME=&amp;maxRows=&amp;format=</c>.</summary>
+    /// <summary><c>GET /v1/query?sql=&amp;param.NAME=&amp;maxRows=&amp;format=&amp;acceptIncomplete=</c>.</summary>
     public Task GetAsync(HttpContext context)
     {
         var query = context.Request.Query;
         var sql = query["sql"].ToString() is { Length: > 0 } text
             ? text
             : throw new BadRequestException("the query parameter sql is missing: give a SELECT");
-        var maxRows = !query.ContainsKey("maxRows") ? MaxRows
+        int? maxRows = !query.ContainsKey("maxRows") ? null
             : int.TryParse(query["maxRows"], CultureInfo.InvariantCulture, out var rows) && rows >= 1 && rows <= MaxRows ? rows
             : throw new BadRequestException($"the query parameter maxRows must be from 1 to {MaxRows}");
         var parameters = query.Where(each => each.Key.StartsWith(ParameterPrefix, StringComparison.Ordinal))
@@ -34,10 +37,10 @@ internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySetti
         return AnswerAsync(context, sql, parameters, maxRows);
     }
 
-    /// <summary><c>POST /v1/query?format=</c>: {"sql", "parameters", "maxRows"}.</summary>
+    /// <summary><c>POST /v1/query?format=&amp;acceptIncomplete=</c>: {"sql", "parameters", "maxRows"}.</summary>
     public async Task PostAsync(HttpContext context)
     {
-        QueryParameters.AllowOnly(context, "format");
+        QueryParameters.AllowOnly(context, "format", AcceptIncomplete);
         var body = await JsonBodies.ReadObjectAsync(context, "sql", "parameters", "maxRows");
         Dictionary<string, object?> parameters = [];
         if (JsonBodies.Optional(body, "parameters") is { } given)
@@ -53,7 +56,7 @@ internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySetti
             }
         }
 
-        var maxRows = JsonBodies.Optional(body, "maxRows") is null ? MaxRows : (int)JsonBodies.Number(body, "maxRows", 1, MaxRows);
+        int? maxRows = JsonBodies.Optional(body, "maxRows") is null ? null : (int)JsonBodies.Number(body, "maxRows", 1, MaxRows);
         await AnswerAsync(context, JsonBodies.Text(body, "sql"), parameters, maxRows);
     }
 
@@ -89,13 +92,20 @@ internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySetti
         }
     }
 
-    private async Task AnswerAsync(HttpContext context, string sql, Dictionary<string, object?> parameters, int maxRows)
+    private async Task AnswerAsync(HttpContext context, string sql, Dictionary<string, object?> parameters, int? maxRows)
     {
         try
         {
             var (isCsv, rights) = (WantsCsv(context), new QueryRights(gate.GrantsOf(context)));
+            var acceptsIncomplete = QueryParameters.Flag(context.Request, AcceptIncomplete) ?? false;
             var table = await queries.RunAsync(
-                sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
+                sql, parameters, maxRows ?? MaxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
+            var cutAfter = table.IsTruncated && maxRows is null ? table.Rows.Count : (int?)null;
+            if (!acceptsIncomplete && IncompleteResults.Describe(cutAfter, table.Skipped) is { } gap)
+            {
+                throw new BadRequestException($"{gap}. To read it anyway, add {AcceptIncomplete}=true, or --accept-incomplete");
+            }
+
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
             var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);
             var json = new QueryReply(table.Columns, table.Rows, table.IsTruncated, stale, skipped);

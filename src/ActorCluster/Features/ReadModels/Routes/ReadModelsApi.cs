@@ -16,19 +16,24 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
 {
     private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
 
+    private static readonly QueryParameter AcceptIncomplete = new(QueryApi.AcceptIncomplete, typeof(bool))
+    {
+        Description = "true: a result that lacks skipped events or rows beyond the node's limit is no error",
+    };
+
     public static void Declare(HttpRoutes<ReadModelsApi> web, HttpRoutes<QueryApi> queries)
     {
         queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery), Audited.No,
             new("query", "Runs one SELECT", typeof(QueryApi.QueryReply))
             {
-                Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
+                Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format, AcceptIncomplete],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
         queries.Route("POST", "/v1/query", api => api.PostAsync, Request(CheckQuery), Audited.No,
             new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryApi.QueryReply), typeof(QueryBody))
             {
-                Query = [Format],
+                Query = [Format, AcceptIncomplete],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });

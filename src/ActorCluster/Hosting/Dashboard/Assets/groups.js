@@ -21,6 +21,7 @@ export const groupTable = rows => table([
   ['Topic', each => topicLink(each.topic), 'text'],
   ['Lag', each => number(each.lag), 'number'],
   ['Dead letters', deadLetters, 'number'],
+  ...rows.some(each => each.waiting) ? [['Waiting behind', each => number(each.waiting), 'number']] : [],
   ...rows.some(each => each.failing) ? [['Failing', failure, 'text main']] : [],
 ], rows, each => `${each.topic} ${each.isKafka} ${each.group}`, 'No consumer group matches.');
 

@@ -1,7 +1,7 @@
 import { get } from './api.js';
 import { cluster } from './cluster.js';
 import { h } from './dom.js';
-import { duration, number } from './format.js';
+import { counted, duration, number } from './format.js';
 import { folded, heading, link, search, table } from './parts.js';
 
 const maxRows = 1000;
@@ -26,7 +26,9 @@ const tables = ({ readModels, node }) => table([['Table', ([name]) => tableLink(
   ...Object.entries(builtIn),
 ]);
 
-const result = ({ columns, rows, truncated, stale, ms }) => [
+const result = ({ columns, rows, truncated, stale, skipped, ms }) => [
+  Object.entries(skipped ?? {}).map(([model, count]) =>
+    h('p', { class: 'note warn' }, `The answer lacks ${counted(count, 'event')} that read model ${model} has skipped.`)),
   stale && h('p', { class: 'note warn' }, `The answer lacks the latest changes of ${stale.join(', ')}.`),
   h('p', { role: 'status' }, h('small', {},
     `${truncated ? 'More than ' : ''}${number(rows.length)} ${rows.length === 1 ? 'row' : 'rows'} in ${duration(ms)}`,
@@ -48,7 +50,7 @@ export const query = {
     if (!sql) {
       return { ...await get('v1/read-models'), node };
     }
-    const answer = await get('v1/query', { sql }, { level: leader ? 'linearizable' : 'local' });
+    const answer = await get('v1/query', { sql, acceptIncomplete: true }, { level: leader ? 'linearizable' : 'local' });
     return { ...answer, ms: performance.now() - began };
   },
   body: (answer, { sql }) => sql ? result(answer) : tables(answer),

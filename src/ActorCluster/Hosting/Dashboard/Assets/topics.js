@@ -72,6 +72,7 @@ const groupTable = (name, groups) => table([
   ['Dead letters', each => each.deadLetters > 0
     ? link([deadLetters(each.deadLetters), ' show'], 'topic', { name: each.options.deadLetterTopic })
     : '0', 'number'],
+  ...groups.some(each => each.waiting) ? [['Waiting behind', each => number(each.waiting ?? 0), 'number']] : [],
   ...groups.some(each => each.expired) ? [['Expired', each => number(each.expired ?? 0), 'number']] : [],
   ...groups.some(each => each.failing) ? [['Failing', each => each.failing ? failure(name, each.failing) : '–', 'text']] : [],
   ['Actions', each => [!each.kafka && pauseButton(name, each), each.deadLetters > 0 && groupButtons(name, each)], 'actions'],

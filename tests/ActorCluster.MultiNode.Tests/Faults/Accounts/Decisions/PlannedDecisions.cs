@@ -35,7 +35,7 @@ internal sealed class PlannedDecisions(Func<DecisionPlan, Task> overtake)
         services.AddActorClusterService("decisions").AddRefusal<ShortfallException>().AddAggregate<Account>().AddSingleton(this);
         services.AddConsumer<Handler>(Topic, Group, consumer =>
         {
-            consumer.Group = new() { MaxAttempts = 1 };
+            consumer.Group = new() { MaxAttempts = 1, BlockKey = false };
             consumer.Concurrency = 4;
         });
         services.AddWorkflows(tasks => tasks.AddOrchestratorFunc<DecisionPlan, string>(Workflow, OrchestrateAsync));
