@@ -71,7 +71,10 @@ public sealed class BankOutageTests : IAsyncLifetime
         };
         await AllArePaidAsync();
         Assert.All(load, call => Assert.InRange(call.InFlight, 1, 10 + (call.Paid / 10)));
-        Assert.All(load.Take(2), call => Assert.Equal(1, call.InFlight));
+        Assert.Equal((1, 0), load.First());
+
+        // After the probe, one call is let in. If that is a retry, an untried call may run beside it.
+        Assert.True(load.ElementAt(1) is { InFlight: 1 or 2, Paid: > 0 }, $"the second call began at {load.ElementAt(1)}");
     }
 
     [Fact]
