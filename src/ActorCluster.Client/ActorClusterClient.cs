@@ -146,26 +146,29 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     internal ActorClusterClient BoundTo(SpaceBinding binding) => Over(Calls.BoundTo(binding));
 
     /// <inheritdoc />
-    public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
+    public Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default) =>
+        SendAsync(commit, requestId: null, cancellationToken);
+
+    /// <inheritdoc />
+    public Task<CommitResult> CommitAsync(string requestId, AtomicCommit commit, CancellationToken cancellationToken = default) =>
+        SendAsync(commit, RequestIds.Checked(requestId), cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<CommitResult> CommitAsync(
+        string requestId, Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default) =>
+        (await CommitOnceAsync(requestId, WithResult(decide), cancellationToken).ConfigureAwait(false)).Commit;
+
+    /// <inheritdoc />
+    public async Task<(bool IsRepeat, TResult? Result)> CommitAsync<TResult>(
+        string requestId, Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(commit);
-        commit.RequireOwnedByCaller();
-        commit.Draft.RequireChecked(Calls);
-        return await CommitCall.SendAsync(Calls, commit.Draft, cancellationToken).ConfigureAwait(false);
+        var (commit, result) = await CommitOnceAsync(requestId, decide, cancellationToken).ConfigureAwait(false);
+        return commit.IsRepeat ? (true, default) : (false, result);
     }
 
     /// <inheritdoc />
-    public Task CommitAsync(Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        return CommitAsync(RunAsync, cancellationToken);
-
-        async Task<bool> RunAsync(AtomicCommit commit)
-        {
-            await decide(commit).ConfigureAwait(false);
-            return true;
-        }
-    }
+    public Task CommitAsync(Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default) =>
+        CommitAsync(WithResult(decide), cancellationToken);
 
     /// <inheritdoc />
     public async Task<TResult> CommitAsync<TResult>(Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default)
@@ -198,4 +201,30 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     private ActorClusterClient Over(ClusterCalls calls) =>
         new(calls) { SharesConnections = true, OwnTopics = { Warn = OwnTopics.Warn } };
+
+    private static Func<AtomicCommit, Task<bool>> WithResult(Func<AtomicCommit, Task> decide)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return async commit =>
+        {
+            await decide(commit).ConfigureAwait(false);
+            return true;
+        };
+    }
+
+    private async Task<CommitResult> SendAsync(AtomicCommit commit, string? requestId, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(commit);
+        commit.RequireOwnedByCaller();
+        commit.Draft.RequireChecked(Calls);
+        return await CommitCall.SendAsync(Calls, commit.Draft, requestId, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<(CommitResult Commit, TResult Result)> CommitOnceAsync<TResult>(
+        string requestId, Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        using var runner = new RequestRunner<TResult>(Calls.Pinned(), decide, cancellation) { RequestId = RequestIds.Checked(requestId) };
+        return (await runner.RunOnceAsync().ConfigureAwait(false), runner.Result);
+    }
 }

@@ -96,6 +96,34 @@ public interface IActorCluster
     Task<TResult> CommitAsync<TResult>(Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot run a function's commit");
 
+    /// <summary>
+    /// Applies a commit once for each <paramref name="requestId"/>. For seven days, a repeat changes nothing, whatever its content and its
+    /// conditions, and its result has <see cref="CommitResult.IsRepeat"/>. A commit that has failed is not remembered.
+    /// </summary>
+    /// <param name="requestId">Names the request among all commits of this service and user in the space.</param>
+    /// <param name="commit">The commit.</param>
+    /// <param name="cancellationToken">Gives up. The commit may be applied nevertheless.</param>
+    /// <inheritdoc cref="CommitAsync(AtomicCommit, CancellationToken)" path="/exception"/>
+    Task<CommitResult> CommitAsync(string requestId, AtomicCommit commit, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot commit with a request ID");
+
+    /// <summary>
+    /// Runs a function's commit once for each <paramref name="requestId"/>. For seven days, a repeat changes nothing and says so, also if
+    /// the function would refuse by now. The function may run for a repeat too. A refused request is not remembered.
+    /// </summary>
+    /// <param name="requestId">Names the request among all commits of this service and user in the space.</param>
+    /// <param name="decide">Fills the commit. It must have no other effect, because it can run several times.</param>
+    /// <param name="cancellationToken">Gives up. The commit may be applied nevertheless.</param>
+    /// <inheritdoc cref="CommitAsync(Func{AtomicCommit, Task}, CancellationToken)" path="/exception"/>
+    Task<CommitResult> CommitAsync(string requestId, Func<AtomicCommit, Task> decide, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot commit with a request ID");
+
+    /// <inheritdoc cref="CommitAsync(string, Func{AtomicCommit, Task}, CancellationToken)"/>
+    /// <returns>The function's result. A repeat has none, because the cluster keeps only the ID.</returns>
+    Task<(bool IsRepeat, TResult? Result)> CommitAsync<TResult>(
+        string requestId, Func<AtomicCommit, Task<TResult>> decide, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot commit with a request ID");
+
     /// <summary>Queries the read models, which are SQL tables of events.</summary>
     /// <param name="sql">One SELECT.</param>
     /// <param name="level">How fresh the answer must be; null: linearizable.</param>

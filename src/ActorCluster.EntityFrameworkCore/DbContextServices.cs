@@ -19,13 +19,10 @@ using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using static ActorCluster.EntityFrameworkCore.DatabaseWiring;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -298,7 +295,7 @@ public static class DbContextServices
         });
         services.AddKeyedSingleton(typeof(TContext), (provider, _) => new RelayedDatabase(DatabaseOf<TContext>(provider), LogOf(provider)));
         services.ConfigureDbContext<TContext>((provider, options) =>
-            options.AddInterceptors(signal, new RelayedDatabaseInterceptor(RelayedOf<TContext>(provider))));
+            LostMessages.AddTo(options.AddInterceptors(signal, new RelayedDatabaseInterceptor(RelayedOf<TContext>(provider)))));
         services.AddKeyedSingleton(typeof(TContext), (provider, _) =>
         {
             var metrics = new OutboxMetrics(typeof(TContext).Name, provider.GetRequiredService<IMeterFactory>(), TimeOf(provider));
@@ -325,97 +322,6 @@ public static class DbContextServices
 
         static OutboxRelay RelayIn(IServiceProvider provider) => provider.GetRequiredKeyedService<OutboxRelay>(typeof(TContext));
     }
-
-    private static void GuardContext<TContext>(this IServiceCollection services)
-        where TContext : DbContext
-    {
-        if (services.Any(each => each.ServiceType == typeof(TenantGuard) && Equals(each.ServiceKey, typeof(TContext))))
-        {
-            return;
-        }
-
-        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
-            new DatabaseAncestry(DatabaseOf<TContext>(host), () => HostCluster.In(host)?.Client, LogOf(host))
-            {
-                Adopted = host.GetService<IConfiguration>()?[DatabaseAncestry.Setting],
-                HasKnownPositionAsync = cancellation =>
-                    host.GetKeyedService<ProjectionSet>(typeof(TContext))?.HasKnownPositionAsync(cancellation) ?? Task.FromResult(true),
-            });
-        services.AddSingleton<IClusterMemory>(AncestryOf<TContext>);
-        services.AddSingleton<IHostedService>(host => new ProviderWarning(DatabaseOf<TContext>(host), LogOf(host)));
-        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
-            new TenantGuard(new(() => HostCluster.In(host)?.Client, TimeOf(host), LogOf(host))));
-        services.ConfigureDbContext<TContext>((host, options) =>
-            options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext)), SharedTableGuard.Instance));
-    }
-
-    private static void ReapTransactions<TContext>(this IServiceCollection services)
-    {
-        if (services.Any(each => each.ServiceType == typeof(TransactionReaper) && Equals(each.ServiceKey, typeof(TContext))))
-        {
-            return;
-        }
-
-        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
-            new TransactionReaper(DatabaseOf<TContext>(host), InstanceOf(host), TimeOf(host), LoggersOf(host)));
-        services.AddWorkers(host => [host.GetRequiredKeyedService<TransactionReaper>(typeof(TContext))]);
-    }
-
-    private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)
-        where T : class
-    {
-        if (services.Any(each => each.ServiceType == typeof(T)))
-        {
-            throw new InvalidOperationException($"{typeof(T)} is registered twice");
-        }
-
-        services.AddSingleton(create);
-    }
-
-    private static IServiceCollection AddWorker(this IServiceCollection services, Func<IServiceProvider, ILoggerFactory, Worker> create) =>
-        services.AddWorkers(host => [create(host, LoggersOf(host))]);
-
-    private static IServiceCollection AddWorkers(this IServiceCollection services, Func<IServiceProvider, Worker[]> create)
-    {
-        if (ShutdownSequence.TryAdd<HostedWorkers>(services))
-        {
-            services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
-        }
-
-        return services.AddSingleton(create);
-    }
-
-    private static Database DatabaseOf<TContext>(IServiceProvider provider) =>
-        new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext))
-        {
-            RequireOwnClusterAsync = cancellation => AncestryOf<TContext>(provider).RequireAsync(cancellation),
-        };
-
-    private static DatabaseAncestry AncestryOf<TContext>(IServiceProvider provider) =>
-        provider.GetRequiredKeyedService<DatabaseAncestry>(typeof(TContext));
-
-    private static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>
-        provider.GetRequiredKeyedService<RelayedDatabase>(typeof(TContext));
-
-    private static InstanceReporter InstanceOf(IServiceProvider provider)
-    {
-        ServiceIdentity.Require(provider, "tables or projections");
-        return provider.GetRequiredService<InstanceReporter>();
-    }
-
-    private static ILoggerFactory LoggersOf(IServiceProvider provider) =>
-        provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
-
-    private static ILogger LogOf(IServiceProvider provider) => LoggersOf(provider).CreateLogger(Worker.TelemetryName);
-
-    private static HostCluster ClusterOf(IServiceProvider provider) => HostCluster.In(provider)
-        ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");
-
-    /// <summary>A mock has no client with the host's registrations.</summary>
-    private static EventHeaders HeadersOf(IServiceProvider provider) =>
-        ClusterOf(provider).Client is { } client ? EventHeaders.Of(client.Calls) : HeaderRegistration.Fill(new(), provider);
-
-    private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
 
     private sealed record AggregateTables<TContext>(List<ProjectionDefinition> All);
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Deduplication;
+using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 
@@ -125,6 +126,7 @@ public sealed class Inbox<TContext>
             catch (Exception failure)
             {
                 db.ChangeTracker.Clear();
+                LostMessages.Of(db)?.Clear();
                 if (failure is not DbUpdateException || isRecorded || ++conflicts > MaxConflicts)
                 {
                     throw;

@@ -197,6 +197,40 @@ public sealed class DecisionOutcomeTests : ServiceDeployments
         }
     }
 
+    [Theory]
+    [InlineData("old", "5")]
+    [InlineData("new", "invalid")]
+    public async Task A_step_with_known_request_ids_applies_nothing(string secondId, string outcome)
+    {
+        await Cluster.CommitAsync(commit => DeliverAsync(commit, "old"));
+        await Cluster.Keys.DeleteAsync("delivered");
+        await DeployWithRefusalAsync(BeginsWith.Today, async context =>
+        {
+            try
+            {
+                return await context.CommitAsync("deliver", commit => DeliverAsync(commit, secondId));
+            }
+            catch (ActorClusterException failure)
+            {
+                return failure.Code;
+            }
+        });
+
+        await StartAsync();
+
+        Assert.Equal(outcome, (await EndAsync()).ReadOutputAs<string>());
+        Assert.Equal(1, (await Cluster.Streams.Of<Shelf>().LoadAsync("a")).Version);
+        Assert.Null(await Cluster.Keys.GetAsync("delivered"));
+
+        static async Task<string> DeliverAsync(AtomicCommit commit, string secondId)
+        {
+            var shelf = await commit.Put("delivered", "").UpdateAsync<Shelf>("a", _ => [new Filled(5)]);
+            await commit.UpdateAsync<Shelf>("b", "old", _ => [new Filled(1)]);
+            await commit.UpdateAsync<Shelf>("c", secondId, _ => [new Filled(1)]);
+            return $"{shelf!.Left}";
+        }
+    }
+
     private static async Task<string> PayAsync(TaskOrchestrationContext context, Func<AtomicCommit, Task> decide)
     {
         await context.CallActivityAsync("step", "charge");

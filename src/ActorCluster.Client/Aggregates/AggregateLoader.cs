@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
@@ -18,6 +19,12 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
 
     /// <summary>Whether the decision that loads has run before.</summary>
     public bool IsRepeated { get; init; }
+
+    /// <inheritdoc cref="WantedStream.Requests"/>
+    public IEnumerable<string>? Requests { get; init; }
+
+    /// <summary>After a load: whether the stream had each of those IDs at the loaded version.</summary>
+    public IReadOnlyDictionary<string, bool> KnownRequests { get; private set; } = ReadOnlyDictionary<string, bool>.Empty;
 
     /// <summary>The last version to fold; null for all.</summary>
     public long? ThroughVersion { get; init; }
@@ -112,7 +119,8 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     private async Task<(FoldedStream<T> Stream, T? State)> ReadAsync(CancellationToken cancellation)
     {
         var cached = FindCached();
-        var first = await _pages.ReadFirstAsync(topic, new(key, cached, Claim), _snapshots.Name, cancellation).ConfigureAwait(false);
+        var wanted = new WantedStream(key, cached, Claim) { Requests = Requests };
+        var first = await _pages.ReadFirstAsync(topic, wanted, _snapshots.Name, cancellation).ConfigureAwait(false);
         if (Claim is not null)
         {
             UnreadStates.Of(calls).NoteRead<T>(calls, cached, first, IsRepeated);
@@ -148,9 +156,12 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         if (StartOf(page, cached) is not { } start)
         {
             start = FoldedStream<T>.Empty;
-            page = await _pages.ReadFirstAsync(topic, new(key), snapshot: null, cancellation).ConfigureAwait(false);
+            var whole = new WantedStream(key) { Requests = page.Requests.Keys };
+            page = await _pages.ReadFirstAsync(topic, whole, snapshot: null, cancellation).ConfigureAwait(false);
         }
 
+        // The fold for a snapshot looks nothing up, and is not the loaded one.
+        KnownRequests = page.Requests.Count > 0 ? page.Requests : KnownRequests;
         if (ThroughVersion > page.Version)
         {
             throw new ActorClusterException(ErrorCodes.NotFound, $"the stream has no version {ThroughVersion}: it is at {page.Version}");

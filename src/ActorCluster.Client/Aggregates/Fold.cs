@@ -24,7 +24,6 @@ internal sealed class Fold<T>
     private readonly FoldedStream<T> _start;
     private readonly StateKeeper<T>? _keeper;
     private readonly bool _hasTwin;
-    private RecentRequests _requests;
     private DateTimeOffset _latestAt;
     private long _offset;
     private long _count;
@@ -39,7 +38,6 @@ internal sealed class Fold<T>
         _start = start;
         _keeper = purpose == FoldPurpose.Keep ? new(calls, kept) : null;
         _hasTwin = purpose == FoldPurpose.Snapshot;
-        _requests = start.Requests;
         _latestAt = start.LatestAt;
         _offset = start.Offset;
         State = kept.Make();
@@ -71,7 +69,6 @@ internal sealed class Fold<T>
         Inspect(type, stored, isFirst);
         Twin = _hasTwin ? type.Apply(Twin, stored) : null;
         Version = stored.Version;
-        _requests = _requests.After(stored);
         _latestAt = stored.OriginalAt is var at && at > _latestAt ? at : _latestAt;
         _offset = stored.Offset;
         _count++;
@@ -89,7 +86,6 @@ internal sealed class Fold<T>
         Version = Version,
         Offset = _offset,
         LatestAt = _latestAt,
-        Requests = _requests,
         EventsSinceSnapshot = _start.EventsSinceSnapshot + _count,
         IsBehind = _start.IsBehind && _count == 0,
     };

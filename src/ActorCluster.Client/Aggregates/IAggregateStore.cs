@@ -38,7 +38,7 @@ public interface IAggregateStore<T>
 
     /// <summary>
     /// Updates an aggregate once for each <paramref name="requestId"/>. A repeat is not decided again, and returns the current aggregate.
-    /// A stream remembers the last 1,000 requests that appended events.
+    /// An ID counts as long as the events that it has appended, and for seven days after their forgetting.
     /// </summary>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
     Task<LoadedStream<T?>> UpdateAsync(

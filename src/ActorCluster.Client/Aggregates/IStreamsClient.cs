@@ -38,7 +38,7 @@ public interface IStreamsClient
     /// <summary>
     /// In one commit, erases a stream and purges the workflow instances that are linked to its events, with their children. Each node then
     /// removes both from its files, and a restore from the archive repeats it. Other streams stay. For 7 days, an update that repeats a
-    /// request ID of the stream's last 1,000 events is refused.
+    /// request ID of the stream is refused.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="key">The key. One without events is no error.</param>

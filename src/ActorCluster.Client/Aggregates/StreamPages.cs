@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Aggregates.Caching;
@@ -23,6 +24,9 @@ internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? 
 
     /// <summary>Whether a later commit can confirm a cached state. Only a decision's read is told.</summary>
     public bool ConfirmsCachedStates { get; init; }
+
+    /// <summary>Whether the stream has each of the request IDs that the read has named.</summary>
+    public IReadOnlyDictionary<string, bool> Requests { get; init; } = ReadOnlyDictionary<string, bool>.Empty;
 }
 
 /// <summary>The snapshot that a read asks for.</summary>
@@ -34,7 +38,11 @@ internal sealed record SnapshotName(string Name, string Tag)
 /// <param name="Key">The stream's key.</param>
 /// <param name="Cached">The state after which the reader wants to continue; null if it has none.</param>
 /// <param name="Claim">Null unless a decision reads the stream. Then it is how long other clients' decisions are to wait.</param>
-internal readonly record struct WantedStream(string Key, FoldedStream? Cached = null, TimeSpan? Claim = null);
+internal readonly record struct WantedStream(string Key, FoldedStream? Cached = null, TimeSpan? Claim = null)
+{
+    /// <summary>The request IDs to look up; null for none.</summary>
+    public IEnumerable<string>? Requests { get; init; }
+}
 
 /// <summary>Reads streams page by page.</summary>
 internal sealed class StreamPages(ClusterCalls calls)
@@ -84,6 +92,7 @@ internal sealed class StreamPages(ClusterCalls calls)
         async Task<StreamResponse> AskAsync(NodeCalls node)
         {
             var request = RequestOf(topic, [wanted], snapshot);
+            request.Requests.Add(wanted.Requests ?? []);
             if (wanted.Claim is { } claim)
             {
                 request.Decider = calls.State.Get<Decider>().Number;
@@ -92,7 +101,8 @@ internal sealed class StreamPages(ClusterCalls calls)
 
             var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, null, cancellation)
                 .ConfigureAwait(false);
-            return PageOf(response.Streams[0], response.LogId) with { ConfirmsCachedStates = response.ConfirmsCachedStates };
+            var page = PageOf(response.Streams[0], response.LogId) with { ConfirmsCachedStates = response.ConfirmsCachedStates };
+            return request.Requests.Count == 0 ? page : page with { Requests = AnswersOf(request, response) };
         }
     }
 
@@ -105,6 +115,13 @@ internal sealed class StreamPages(ClusterCalls calls)
         var response = await calls.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, Repetition.Read, cancellation)
             .ConfigureAwait(false);
         return ([.. response.Streams.Select(page => PageOf(page, response.LogId))], response.LastOffset);
+    }
+
+    private static Dictionary<string, bool> AnswersOf(P.ReadStreamsRequest request, P.ReadStreamsResponse response)
+    {
+        var known = response.KnownRequests?.Ids.ToHashSet()
+            ?? throw new ActorClusterException(ErrorCodes.Unavailable, "this node cannot look up request IDs: update the nodes first");
+        return request.Requests.Distinct().ToDictionary(id => id, known.Contains);
     }
 
     private static P.ReadStreamsRequest RequestOf(string topic, IEnumerable<WantedStream> streams, SnapshotName? snapshot)

@@ -9,11 +9,14 @@ namespace ActorCluster.Client.Aggregates;
 
 /// <summary>
 /// Stores and restores the snapshots of one aggregate class. A snapshot only saves time: whatever is wrong with it gives a warning, and the
-/// aggregate is folded from its events. The data is the latest event's time, the <see cref="RecentRequests"/>, and the state's JSON.
+/// aggregate is folded from its events. The data is the latest event's time, and the state's JSON.
 /// </summary>
 internal sealed class StreamSnapshots<T>(ClusterCalls calls)
     where T : class
 {
+    /// <summary>Names the form of the data, so that no release reads another form.</summary>
+    private const string Layout = "time, JSON";
+
     /// <summary>Each program has its own, so that two services that update one stream do not replace each other's.</summary>
     private static readonly string s_name = $"{typeof(T)} in {Assembly.GetEntryAssembly()?.GetName().Name}";
 
@@ -22,7 +25,7 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
 
     /// <summary>Covers what folding depends on. That includes the time zone, into which .NET reads a DateTime with an offset.</summary>
     private string Tag =>
-        ApplicationCode.HashOf([AggregateType<T>.Instance.CodeFingerprint, calls.Values.Fingerprint, TimeZoneInfo.Local.Id]);
+        ApplicationCode.HashOf([Layout, AggregateType<T>.Instance.CodeFingerprint, calls.Values.Fingerprint, TimeZoneInfo.Local.Id]);
 
     public static bool IsDue(FoldedStream stream) =>
         AggregateType<T>.Instance.SnapshotEvery is > 0 and var every && stream.EventsSinceSnapshot >= every;
@@ -34,12 +37,11 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
         {
             using var reader = new BinaryReader(new MemoryStream(snapshot.Data));
             var latestAt = DateTimeOffset.FromUnixTimeMilliseconds(reader.ReadInt64());
-            var requests = RecentRequests.ReadFrom(reader);
             var copied = new CopiedState<T>(new Bytes(snapshot.Data.AsMemory((int)reader.BaseStream.Position)), calls.Values);
 
             // Only reading it shows that it can be read.
             copied.Make();
-            return new(copied) { Version = snapshot.Version, LatestAt = latestAt, Requests = requests };
+            return new(copied) { Version = snapshot.Version, LatestAt = latestAt };
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -83,7 +85,6 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
 
         // Original times can be finer than a millisecond. Rounded down, a load as of a time could take a later state.
         writer.Write(stream.LatestAt.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds());
-        stream.Requests.WriteTo(writer);
         writer.Write(json.Span);
         return data.ToArray();
     }

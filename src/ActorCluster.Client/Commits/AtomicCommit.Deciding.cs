@@ -30,7 +30,7 @@ public sealed partial class AtomicCommit
     /// <summary>Updates an aggregate once for each <paramref name="requestId"/>. A repeat is not decided again.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
-    /// <param name="requestId">A stream remembers the last 1,000 requests that appended events.</param>
+    /// <param name="requestId">Counts as long as the events that it appends. It covers the whole commit: a repeat applies nothing.</param>
     /// <param name="decide">Gets null for a stream without events. If it throws, so does this call, and no event is added.</param>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/returns|/exception"/>
     public Task<T?> UpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
@@ -83,7 +83,7 @@ public sealed partial class AtomicCommit
     /// <summary>As <c>TryUpdateAsync</c>, once for each <paramref name="requestId"/>. A refused request is not remembered.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
     /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
-    /// <param name="requestId">A stream remembers the last 1,000 requests that appended events.</param>
+    /// <param name="requestId">Counts as long as the events that it appends. It covers the whole commit: a repeat applies nothing.</param>
     /// <param name="decide">Gets null for a stream without events. If it throws anything else, so does this call.</param>
     /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
     public Task<DecisionResult<T>> TryUpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
@@ -115,9 +115,12 @@ public sealed partial class AtomicCommit
         }
         finally
         {
-            Draft.Close(HandlerSpace is null ? $"the function {Closed}" : $"the handler {Closed}");
+            Close();
         }
     }
+
+    /// <summary>The application's code has returned, so a later addition throws.</summary>
+    internal void Close() => Draft.Close(HandlerSpace is null ? $"the function {Closed}" : $"the handler {Closed}");
 
     /// <summary>As <see cref="FillAsync"/>, for the function of a <c>CommitAsync</c>.</summary>
     internal async Task FillInFunctionAsync(Func<AtomicCommit, Task> fill)

@@ -18,13 +18,18 @@ internal static class CommitCall
         node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation);
 
     /// <summary>Sends a commit that neither a handler nor a workflow makes.</summary>
-    public static async Task<CommitResult> SendAsync(ClusterCalls calls, CommitDraft draft, CancellationToken cancellation)
+    public static async Task<CommitResult> SendAsync(ClusterCalls calls, CommitDraft draft, string? requestId, CancellationToken cancellation)
     {
         var request = draft.ToRequest(calls.Values, draft.CollectHeaders(calls));
+        if (requestId is not null)
+        {
+            RequestIds.Of(calls).WriteInto(request, draft, requestId);
+        }
+
         HandlerLoads.In(calls.Space)?.RefuseOwnStream(request.Forget);
         HandlerLoads.In(calls.Space)?.Forget(draft.Batches);
         var bound = await draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        var attempts = new Attempts(bound, draft.Repetition) { Call = Route };
+        var attempts = new Attempts(bound, requestId is null ? draft.Repetition : Repetition.Idempotent) { Call = Route };
         var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
         return CommitResult.Of(request, response);
     }

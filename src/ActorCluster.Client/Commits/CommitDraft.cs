@@ -45,6 +45,12 @@ internal sealed class CommitDraft
     /// <summary>Whether the application has given a start the empty ID. In a step's message, that would ask for a derived one.</summary>
     public bool HasEmptyWorkflowId { get; set; }
 
+    /// <summary>Whether its updates' request IDs show that it was applied before. It then keeps only its streams' conditions.</summary>
+    public bool IsRepeat { get; set; }
+
+    /// <summary>Whether that holds only for some of its request IDs, so that neither applying nor skipping it is right.</summary>
+    public bool IsPartialRepeat { get; set; }
+
     public bool IsClosed => _whyClosed is not null;
 
     /// <summary>The cluster compares such a commit with earlier ones by its message IDs, so none of them may be derived.</summary>
@@ -121,13 +127,20 @@ internal sealed class CommitDraft
     }
 
     /// <exception cref="InvalidOperationException">The commit has an unchecked append.</exception>
-    /// <exception cref="ActorClusterException">It has too many streams.</exception>
+    /// <exception cref="ActorClusterException">It has too many streams, or is a partial repeat.</exception>
     public void RequireChecked(ClusterCalls calls)
     {
         if (StreamCount > MaxStreams)
         {
             throw new ActorClusterException(
                 ErrorCodes.Invalid, $"the commit has {StreamCount} streams, and at most {MaxStreams} fit: split the work");
+        }
+
+        if (IsPartialRepeat)
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Invalid,
+                "only some of the commit's request IDs are repeats, so nothing was changed: give each request its own ID and commit");
         }
 
         _declared?.ForEach(value => DeclaredTypes.Check(value, calls.Values));
@@ -145,7 +158,7 @@ internal sealed class CommitDraft
         var request = new CommitRequest();
         _parts.ForEach(add => add(request, values));
         headers?.AddTo(request);
-        return request;
+        return IsRepeat ? new() { StreamConditions = { request.StreamConditions } } : request;
     }
 
     /// <summary>A conflict that names no condition, such as a workflow's taken ID, can hide a lost race.</summary>

@@ -31,6 +31,9 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
 
     private OpenStream? _first;
 
+    /// <summary>The change that the lookup of a request ID has met; null for none.</summary>
+    private DecisionAttempt? _overtaken;
+
     /// <summary>All loads reach the same incarnation of the space.</summary>
     public ClusterCalls Calls { get; } = calls.Bound();
 
@@ -75,8 +78,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     public async Task<OpenStream<T>> OpenAsync<T>(Update<T> update, bool mayBeUnread, bool isFirstPart)
         where T : class
     {
-        var (topic, key, decide) = update;
-        MayShare = isFirstPart && decide is not null && Batching is not null;
+        MayShare = isFirstPart && update.Decide is not null && Batching is not null;
         if (MayShare)
         {
             var stream = await NoteFailureAsync(JoinAsync(update)).ConfigureAwait(false);
@@ -85,8 +87,8 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         }
 
         await LeaveBatchAsync().ConfigureAwait(false);
-        return (mayBeUnread && decide is not null ? FindUnread(update) : null)
-            ?? await NoteFailureAsync(ReadAsync<T>(topic, key)).ConfigureAwait(false);
+        return (mayBeUnread && update.Decide is not null ? FindUnread(update) : null)
+            ?? await NoteFailureAsync(ReadAsync(update)).ConfigureAwait(false);
     }
 
     /// <summary>Reads a stream whose cached state has led to no events.</summary>
@@ -124,6 +126,22 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         }
     }
 
+    /// <summary>Whether the loaded state has a request ID. Only that of the stream's first update was looked up with its load.</summary>
+    /// <exception cref="ActorClusterException">The stream has changed. The commit's code will run again.</exception>
+    public async ValueTask<bool> HasRequestAsync(OpenStream stream, string requestId)
+    {
+        if (stream.Request is var (id, isKnown) && id == requestId)
+        {
+            return isKnown;
+        }
+
+        MayShare = false;
+        _overtaken ??= await LeaveBatchAsync().ConfigureAwait(false);
+        var now = await NoteFailureAsync(ReadAgainAsync(stream, [requestId])).ConfigureAwait(false);
+        _overtaken ??= ChangeOf(stream, now);
+        return _overtaken is null ? now.Requests[requestId] : throw _overtaken.Cause!;
+    }
+
     /// <summary>A fold with a state of its own, which begins with the stream's loaded state.</summary>
     public ValueTask<Fold<T>> BeginAfterAsync<T>(OpenStream<T> stream, FoldPurpose purpose)
         where T : class
@@ -153,7 +171,7 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
             return outcome;
         }
 
-        if (await LeaveBatchAsync().ConfigureAwait(false) is { } overtaken)
+        if ((_overtaken ?? await LeaveBatchAsync().ConfigureAwait(false)) is { } overtaken)
         {
             return overtaken;
         }
@@ -191,6 +209,13 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
             Condition = new(FailedCondition.OfStream, stream.Topic, stream.Key, stream.Loaded.Version),
         };
 
+    private static DecisionAttempt? ChangeOf(OpenStream stream, StreamResponse now)
+    {
+        var loaded = stream.Loaded;
+        var isSameStream = stream.IsUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
+        return isSameStream && now.Version == loaded.Version ? null : ChangeOf(stream);
+    }
+
     /// <summary>A commit that may yet need other streams does not wait for a batch behind the commits that hold this one.</summary>
     private async Task<OpenStream<T>> JoinAsync<T>(Update<T> update)
         where T : class
@@ -199,12 +224,17 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         var queues = StreamQueues.Of(calls);
         if (!Batching!.IsOneUpdate && (!Refusals.AreRequired || queues.IsBusy([new(calls.Space, topic, key)])))
         {
-            return FindUnread(update) ?? await ReadAsync<T>(topic, key).ConfigureAwait(false);
+            return FindUnread(update) ?? await ReadAsync(update).ConfigureAwait(false);
         }
 
         while (true)
         {
-            var ticket = new Ticket(Batching, cancellation) { IsRepeated = IsRepeated, ExpectsNew = update.ExpectsNew };
+            var ticket = new Ticket(Batching, cancellation)
+            {
+                IsRepeated = IsRepeated,
+                ExpectsNew = update.ExpectsNew,
+                RequestId = update.RequestId,
+            };
             queues.Join<T>(calls, topic, key, ticket);
             if (await ticket.WaitAsync().ConfigureAwait(false) is { } basis)
             {
@@ -214,18 +244,25 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     }
 
     private OpenStream<T>? FindUnread<T>(Update<T> update)
-        where T : class =>
-        !IsRepeated && Refusals.AreRequired && UnreadStates.Of(calls).Find<T>(Calls, update.Topic, update.Key, false) is { } cached
-            ? new(update.Topic, update.Key, new(Calls, cached) { IsUnread = true })
-            : null;
-
-    private async Task<OpenStream<T>> ReadAsync<T>(string topic, string key)
         where T : class
     {
+        var (topic, key, _) = update;
+        var id = update.RequestId;
+        return !IsRepeated && Refusals.AreRequired && UnreadStates.Of(calls).Find<T>(Calls, topic, key, false, id is not null) is { } cached
+            ? new(topic, key, new(Calls, cached) { IsUnread = true, Request = id is null ? null : (id, false) })
+            : null;
+    }
+
+    private async Task<OpenStream<T>> ReadAsync<T>(Update<T> update)
+        where T : class
+    {
+        var (topic, key, _) = update;
+        var id = update.RequestId;
         var claim = Claim is var (streams, time) && streams.Contains(new(Calls.Space, topic, key)) ? time : TimeSpan.Zero;
-        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim, IsRepeated = IsRepeated };
+        string[] requests = id is null ? [] : [id];
+        var loader = new AggregateLoader<T>(Calls, topic, key) { Claim = claim, IsRepeated = IsRepeated, Requests = requests };
         var (stream, state) = await loader.LoadForUpdateAsync(cancellation).ConfigureAwait(false);
-        return new(topic, key, new(Calls, stream) { State = state });
+        return new(topic, key, new(Calls, stream) { State = state, Request = id is null ? null : (id, loader.KnownRequests[id]) });
     }
 
     private async Task<List<OpenStream<T>>> ReadManyAsync<T>(string topic, List<string> keys)
@@ -250,14 +287,11 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
         AggregateLoader<T> LoaderOf(string key) => new(Calls, topic, key);
     }
 
-    private async Task<DecisionAttempt?> ChangeOfAsync(OpenStream stream)
-    {
-        var loaded = stream.Loaded;
-        var now = await new StreamPages(Calls).ReadFirstAsync(stream.Topic, new(stream.Key, loaded), snapshot: null, cancellation)
-            .ConfigureAwait(false);
-        var isSameStream = stream.IsUnread ? now.IsContinuation : now.LogId == loaded.LogId || now.LogId == 0 || loaded.LogId == 0;
-        return isSameStream && now.Version == loaded.Version ? null : ChangeOf(stream);
-    }
+    private async Task<DecisionAttempt?> ChangeOfAsync(OpenStream stream) =>
+        ChangeOf(stream, await ReadAgainAsync(stream, requests: []).ConfigureAwait(false));
+
+    private Task<StreamResponse> ReadAgainAsync(OpenStream stream, string[] requests) => new StreamPages(Calls)
+        .ReadFirstAsync(stream.Topic, new(stream.Key, stream.Loaded) { Requests = requests }, snapshot: null, cancellation);
 
     private async Task<TResult> NoteFailureAsync<TResult>(Task<TResult> loading)
     {

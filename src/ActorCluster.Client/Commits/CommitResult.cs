@@ -4,8 +4,11 @@ namespace ActorCluster.Client;
 
 /// <summary>The result of a commit that was applied.</summary>
 /// <param name="Revision">The key store's revision after the commit; for a repeat, the current one.</param>
-/// <param name="IsRepeat">Whether message IDs showed that the same commit was applied before, so that this call changed nothing.</param>
-/// <param name="Batches">The offsets of each publish, in the order in which they were added.</param>
+/// <param name="IsRepeat">
+/// Whether its request ID or its message IDs showed that the commit was applied before, so that this call changed nothing. That can be an
+/// attempt of this very call whose response was lost.
+/// </param>
+/// <param name="Batches">The offsets of each publish, in the order in which they were added; 0 for a repeated request ID.</param>
 /// <param name="SagaIds">The ID of each saga, in the order in which they were added.</param>
 public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds)
 {

@@ -16,6 +16,9 @@ namespace ActorCluster.Client.Commits;
 /// <param name="cancellation">Gives up.</param>
 internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, CancellationToken cancellation) : DecisionRunner, IDisposable
 {
+    /// <summary>The places of the commits that an earlier attempt has found to be repeats.</summary>
+    private HashSet<int>? _repeats;
+
     private CancellationTokenSource? _hold;
     private (List<StreamName> Streams, TimeSpan Time)? _claim;
     private TimeSpan _took;
@@ -45,6 +48,20 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
 
     protected abstract Task<DecisionAttempt> SendAsync();
 
+    /// <summary>Sends the commits that <see cref="DecideAsync"/> has left, unless that has sent them itself.</summary>
+    protected virtual async Task<DecisionAttempt> FinishAsync()
+    {
+        if (MustQueue())
+        {
+            return DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition };
+        }
+
+        var attempt = await SendAsync().ConfigureAwait(false);
+        return DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(each => each.Transaction?.Loads.HasUnread == true)
+            ? DecisionAttempt.Outdated(attempt.Cause!.Message)
+            : attempt;
+    }
+
     /// <summary>Begins a commit of the current attempt.</summary>
     /// <param name="headers">See <see cref="CommitDraft.HeadersOfParts"/>.</param>
     /// <param name="refusals">Null for those of the host.</param>
@@ -59,7 +76,11 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
             Batching = _hold is null ? Batching : null,
             IsRepeated = Number > 1 || EarlierLosses.Count > 0,
         };
-        var transaction = loads is null ? null : new Transaction(loads, draft) { KeepsMessageIds = Batching is not null };
+        var transaction = loads is null ? null : new Transaction(loads, draft)
+        {
+            KeepsMessageIds = Batching is not null,
+            Requests = new() { HasKnownId = _repeats?.Contains(Commits.Count) == true },
+        };
         Commits.Add(new() { Draft = draft, Transaction = transaction, HandlerSpace = handlerSpace });
         return Commits[^1];
     }
@@ -93,18 +114,15 @@ internal abstract class CommitRunner(ClusterCalls? calls, TimeProvider time, Can
                 attempt = await DecideAsync().ConfigureAwait(false);
             }
 
-            if (attempt.Code is null)
+            for (var place = 0; place < Commits.Count; place++)
             {
-                attempt = MustQueue()
-                    ? DecisionAttempt.Outdated("other commits take turns at its streams") with { Condition = EarlierLosses.Condition }
-                    : await SendAsync().ConfigureAwait(false);
-                if (DecisionRules.IsRefusedForContent(attempt.Cause) && Commits.Exists(each => each.Transaction?.Loads.HasUnread == true))
+                if (Commits[place].Transaction?.Requests.HasDecidedTwice == true)
                 {
-                    attempt = DecisionAttempt.Outdated(attempt.Cause!.Message);
+                    (_repeats ??= []).Add(place);
                 }
             }
 
-            return attempt;
+            return attempt.Code is null ? await FinishAsync().ConfigureAwait(false) : attempt;
         }
         finally
         {

@@ -36,6 +36,9 @@ internal abstract class OpenStream(string topic, string key, Basis basis, Ticket
     /// <inheritdoc cref="Basis.IsUnread"/>
     public bool IsUnread => basis.IsUnread;
 
+    /// <inheritdoc cref="Basis.Request"/>
+    public (string Id, bool IsKnown)? Request => basis.Request;
+
     public bool IsFromBatch => ticket is not null;
 
     /// <summary>The version after the commit's events.</summary>

@@ -26,6 +26,12 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     /// <summary>The aggregate of the store that makes the call; null for the application's function.</summary>
     public Type? OfStore { get; init; }
 
+    /// <summary>The ID of the whole commit; null for none.</summary>
+    public string? RequestId { get; init; }
+
+    /// <summary>What the cluster has said to the commit; null unless one was sent by itself, as any with a request ID is.</summary>
+    public CommitResult? Sent { get; private set; }
+
     public TResult Result { get; private set; } = default!;
 
     /// <summary>Whether the topics had the application's message IDs already, so that nothing was appended.</summary>
@@ -35,10 +41,32 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
 
     protected override BatchTerms Batching => new(Number, _wasOneUpdate || OfStore is not null, _hold, _claim);
 
+    /// <summary>Runs a commit with a request ID. Its first copy may be the cause of a failure, such as by spending the money.</summary>
+    public async Task<CommitResult> RunOnceAsync()
+    {
+        try
+        {
+            await RunAsync().ConfigureAwait(false);
+            return Sent!;
+        }
+        catch (Exception failure) when (failure is not (OperationCanceledException or OutOfMemoryException
+            or ActorClusterException { Code: ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown }))
+        {
+            var lookup = await CommitCall.SendAsync(_calls, new(), RequestId, Cancellation).ConfigureAwait(false);
+            if (!lookup.IsRepeat)
+            {
+                throw;
+            }
+
+            return lookup;
+        }
+    }
+
     protected override Task<DecisionAttempt> DecideAsync()
     {
         var commit = NewCommit(() => EventHeaders.Of(_calls).Collect());
         commit.Transaction!.Repeated = _repeated;
+        commit.Transaction.Requests.HasOwnId = RequestId is not null;
         return commit.Transaction.OutcomeOfAsync(OfStore is null ? commit.FillInFunctionAsync(FillAsync) : commit.FillAsync(FillAsync));
 
         async Task FillAsync(AtomicCommit filled) => Result = await fill(filled).ConfigureAwait(false);
@@ -48,13 +76,13 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     {
         var draft = Commits[0].Draft;
         var transaction = Commits[0].Transaction!;
-        if (OfStore is null && transaction.UpdatedWithoutRequestId is { } aggregate)
+        if (OfStore is null && transaction.Requests.Unprotected is { } aggregate)
         {
             AppendGuard.Of(_calls).RefuseRepeatableUpdate(aggregate, _calls.Space);
         }
 
         draft.RequireChecked(_calls);
-        if (draft.Count == draft.StreamCount || _repeated is not null)
+        if ((draft.Count == draft.StreamCount && RequestId is null) || draft.IsRepeat || _repeated is not null)
         {
             return await transaction.Loads.ConfirmAsync(DecisionAttempt.Done).ConfigureAwait(false);
         }
@@ -63,6 +91,12 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
             ? await AppendAsync(stream, draft).ConfigureAwait(false)
             : await transaction.Loads.LeaveBatchAsync().ConfigureAwait(false)
                 ?? await OutcomeOfAsync(CommitAsync(draft), draft, _calls.Values).ConfigureAwait(false);
+        if (RequestId is not null)
+        {
+            // The cluster would have reported an applied copy as a repeat.
+            return attempt with { MayBeDone = false };
+        }
+
         return IsRepeat && OfStore is null ? await CheckRepeatAsync(transaction).ConfigureAwait(false) : attempt;
     }
 
@@ -108,8 +142,8 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
 
     private async Task CommitAsync(CommitDraft draft)
     {
-        var result = await CommitCall.SendAsync(_calls, draft, Cancellation).ConfigureAwait(false);
-        IsRepeat = draft.HasOwnMessageIds && (result.IsRepeat || result.Batches.Any(batch => batch.Duplicates > 0));
+        Sent = await CommitCall.SendAsync(_calls, draft, RequestId, Cancellation).ConfigureAwait(false);
+        IsRepeat = draft.HasOwnMessageIds && (Sent.IsRepeat || Sent.Batches.Any(batch => batch.Duplicates > 0));
     }
 
     private async Task<DecisionAttempt> AppendAsync(OpenStream stream, CommitDraft draft)

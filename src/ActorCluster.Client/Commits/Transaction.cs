@@ -23,7 +23,6 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
     private readonly SemaphoreSlim _oneAtATime = new(initialCount: 1);
     private readonly string _space = loads.Calls.Space ?? SpaceScope.Default;
     private readonly string? _firstScope = SpaceScope.Current;
-    private HashSet<(OpenStream Stream, string RequestId)>? _requests;
     private Exception? _thrown;
     private int _decidedBatches;
     private int _running;
@@ -38,8 +37,7 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
     /// </summary>
     public HashSet<(string Topic, string Key)>? Repeated { get; set; }
 
-    /// <summary>An aggregate that the commit updates without a request ID; null if there is none.</summary>
-    public Type? UpdatedWithoutRequestId { get; private set; }
+    public CommitRequests Requests { get; init; } = new();
 
     /// <summary>Whether the application has begun a load or an update that has not ended.</summary>
     public bool IsRunning => Volatile.Read(ref _running) > 0;
@@ -102,7 +100,7 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
         try
         {
             await filling.ConfigureAwait(false);
-            return DecisionAttempt.Done;
+            return Requests.HasDecidedTwice ? Repeat() : await ConcludeAsync().ConfigureAwait(false);
         }
         catch (Exception thrown) when (thrown == loads.Failure)
         {
@@ -112,8 +110,21 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
         }
         catch (Exception thrown) when (thrown is not OutOfMemoryException)
         {
-            return await loads.ConfirmAsync(DecisionAttempt.Thrown(thrown)).ConfigureAwait(false);
+            return Requests.HasDecidedTwice ? Repeat() : await loads.ConfirmAsync(DecisionAttempt.Thrown(thrown)).ConfigureAwait(false);
         }
+
+        // The next run skips those decisions, so its outcome comes from the stored states.
+        static DecisionAttempt Repeat() => DecisionAttempt.Outdated("the commit was applied before");
+    }
+
+    /// <summary>Tells the draft what the request IDs mean, once the code has returned. The result is done if it may be sent.</summary>
+    public async ValueTask<DecisionAttempt> ConcludeAsync()
+    {
+        draft.IsRepeat = Requests.IsRepeat;
+        draft.IsPartialRepeat = Requests.IsPartialRepeat;
+
+        // Another copy of the same request may have been applied between two loads.
+        return draft.IsPartialRepeat ? await loads.ConfirmAsync(DecisionAttempt.Done).ConfigureAwait(false) : DecisionAttempt.Done;
     }
 
     /// <returns>The stream, and a new object with its state after the commit's events.</returns>
@@ -123,7 +134,8 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
         var earlier = draft.EventsOf(update.Topic, update.Key);
         if (loads.Find<T>(update.Topic, update.Key) is not { } stream)
         {
-            stream = await loads.OpenAsync(update, mayBeUnread: earlier.Count == 0, isFirstPart: draft.Count == 0).ConfigureAwait(false);
+            var isFirstPart = draft.Count == 0 && !Requests.HasOwnId;
+            stream = await loads.OpenAsync(update, mayBeUnread: earlier.Count == 0, isFirstPart).ConfigureAwait(false);
             if (stream.IsUnread)
             {
                 if (await TryDecideUnreadAsync(stream, update).ConfigureAwait(false) is { } unread)
@@ -215,8 +227,8 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
     private async Task<Decided<T>?> DecideAsync<T>(OpenStream<T> stream, Update<T> update, IReadOnlyList<NewEvent> earlier)
         where T : class
     {
-        var isRepeat = Repeated?.Contains((update.Topic, update.Key)) == true || (update.RequestId is { } id && IsRepeat(stream, id));
-        if (update.Decide is null || isRepeat)
+        if (update.Decide is null || Repeated?.Contains((update.Topic, update.Key)) == true
+            || await Requests.SkipsAsync(stream, update.RequestId, loads).ConfigureAwait(false))
         {
             return null;
         }
@@ -231,7 +243,7 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
         var batch = StreamEvents.BatchOf(update.Topic, update.Key, stream.Loaded.Version, objects);
         var headers = draft.HeadersOfParts?.Invoke();
         NewEvent[] events = [.. batch.Events.Select(each => (headers?.AddTo(each) ?? each).With(loads.Calls.Values))];
-        RecentRequests.Mark(events, update.RequestId);
+        RequestIds.Mark(events, update.RequestId);
         batch = batch with { Events = events, IsChecked = true };
 
         // A shared append may be sent after its caller has given up, so its data is copied.
@@ -259,9 +271,6 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
 
     private P.NewEvent WireOf(NewEvent each, bool copies) => EventWire.WireOf(each.With(loads.Calls.Values), copies);
 
-    private bool IsRepeat(OpenStream stream, string requestId) =>
-        stream.Loaded.Requests.Contains(requestId) || _requests?.Contains((stream, requestId)) == true;
-
     private void Add(OpenStream stream)
     {
         draft.AddStream(stream.ConditionOf);
@@ -279,15 +288,7 @@ internal sealed class Transaction(CommitLoads loads, CommitDraft draft)
         draft.Add(decided.Batch);
         _decidedBatches++;
         stream.NoteDecided(decided.Events, decided.After);
-        if (update.RequestId is { } id)
-        {
-            (_requests ??= []).Add((stream, id));
-        }
-        else
-        {
-            UpdatedWithoutRequestId = typeof(T);
-        }
-
+        Requests.NoteEvents(stream, update.RequestId);
         return decided.State;
     }
 

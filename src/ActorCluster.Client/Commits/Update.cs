@@ -16,9 +16,5 @@ internal sealed record Update<T>(string Topic, string Key, Func<T?, Task<IEnumer
     /// <summary>Whether the application gets the new state before its events are stored.</summary>
     public bool ShowsState { get; init; } = true;
 
-    public Update<T> Once(string requestId)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(requestId);
-        return this with { RequestId = requestId };
-    }
+    public Update<T> Once(string requestId) => this with { RequestId = RequestIds.Checked(requestId) };
 }

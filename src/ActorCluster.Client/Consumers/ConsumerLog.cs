@@ -24,6 +24,10 @@ internal sealed class ConsumerLog(ILogger log, string topic, string group)
         "Consumer {Group} of {Topic} did not run its handler at offset {Offset}: middleware called runNext after it had returned. "
         + "Is an await missing?", group, topic, received.Offset);
 
+    public void FailedAfterCommit(ReceivedEvent received, Exception cause) => log.LogError(
+        cause, "Consumer {Group} of {Topic} has committed offset {Offset}, and does not repeat the code that failed after that",
+        group, topic, received.Offset);
+
     public void NotSettled(ReceivedEvent received, Exception cause) => log.LogWarning(
         cause, "Consumer {Group} of {Topic} did not settle offset {Offset}, which may be delivered again", group, topic, received.Offset);
 

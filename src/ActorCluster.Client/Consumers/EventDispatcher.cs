@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Client.Consumers;
 
@@ -12,7 +13,7 @@ internal sealed class EventDispatcher(
     private static readonly ActivitySource Source = new("ActorCluster");
 
     private readonly TimeProvider _pollingTime = SkippingTime.ForPollingIn(time);
-    private readonly HandlerPipeline _pipeline = new(definition, services);
+    private readonly MiddlewareDefinition[] _middleware = [.. services.GetServices<MiddlewareDefinition>()];
     private volatile WorkProblem? _obstacle;
     private int _canceled;
 
@@ -65,7 +66,8 @@ internal sealed class EventDispatcher(
         {
             if (definition.Methods.Choose(received) is { } method)
             {
-                using var runner = new HandlerRunner(received, commit => RunAsync(method, commit), next, log, _pollingTime, cancellation)
+                using var runner = new HandlerRunner(
+                    received, (commit, send) => RunAsync(method, commit, send), next, log, _pollingTime, cancellation)
                 {
                     Report = obstacle => _obstacle = obstacle,
                 };
@@ -84,11 +86,19 @@ internal sealed class EventDispatcher(
             log.DeadLetter(received, cause);
         }
 
-        Task RunAsync(HandlerMethod method, AtomicCommit commit) =>
-            CallAsync(received, method.Bind(definition, received, commit), cancellation, abort);
+        Task RunAsync(HandlerMethod method, AtomicCommit commit, Func<Task> send)
+        {
+            var pipeline = new HandlerPipeline(definition, _middleware, method.Bind(definition, received, commit), cancellation)
+            {
+                CommitAsync = send,
+                ReportLateCall = () => log.LateMiddleware(received),
+                ReportLateFailure = failure => log.FailedAfterCommit(received, failure),
+            };
+            return CallAsync(received, pipeline, cancellation, abort);
+        }
     }
 
-    private async Task CallAsync(ReceivedEvent received, BoundEvent bound, CancellationToken cancellation, CancellationToken abort)
+    private async Task CallAsync(ReceivedEvent received, HandlerPipeline pipeline, CancellationToken cancellation, CancellationToken abort)
     {
         var registration = cancellation.Register(() =>
         {
@@ -102,7 +112,7 @@ internal sealed class EventDispatcher(
         });
         try
         {
-            await _pipeline.RunAsync(bound, () => log.LateMiddleware(received), cancellation).ConfigureAwait(false);
+            await pipeline.RunAsync(services).ConfigureAwait(false);
         }
         finally
         {

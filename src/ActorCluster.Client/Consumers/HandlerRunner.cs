@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Messages;
@@ -9,16 +10,22 @@ namespace ActorCluster.Client.Consumers;
 
 /// <summary>Runs a handler for one delivery, and applies its commit.</summary>
 /// <param name="received">The event.</param>
-/// <param name="run">Calls a new handler, which adds its effects to the commit.</param>
+/// <param name="run">Calls a new handler, which adds its effects to the commit, and then the function that sends it.</param>
 /// <param name="next">Takes the event that the commit brings; null asks for none.</param>
 /// <param name="log">The consumer's.</param>
 /// <param name="time">Measures the pauses.</param>
 /// <param name="cancellation">The handler's token.</param>
 internal sealed class HandlerRunner(
-    ReceivedEvent received, Func<AtomicCommit, Task> run, NextEvent? next, ConsumerLog log, TimeProvider time,
+    ReceivedEvent received, Func<AtomicCommit, Func<Task>, Task> run, NextEvent? next, ConsumerLog log, TimeProvider time,
     CancellationToken cancellation) : CommitRunner((received.Batch.Calls as GroupCalls)?.Cluster, time, cancellation)
 {
     private static readonly TimeSpan PostponeFor = TimeSpan.FromSeconds(5);
+
+    /// <summary>What has become of the current run's commit; null until the run gets there. No middleware can change it.</summary>
+    private DecisionAttempt? _sent;
+
+    /// <summary>Why the commit was not applied, or may not be, although the delivery has ended.</summary>
+    private Exception? _lateFailure;
 
     /// <summary>Is told why the cluster cannot take the commit, or null if it has taken it.</summary>
     public required Action<WorkProblem?> Report { get; init; }
@@ -28,6 +35,11 @@ internal sealed class HandlerRunner(
     {
         var handling = received.RunHandlerAsync(RunOnceAsync, Cancellation);
         await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_sent is not null)
+        {
+            return _sent;
+        }
+
         if (Commits[0].Transaction is { } transaction)
         {
             return await transaction.OutcomeOfAsync(handling).ConfigureAwait(false);
@@ -36,6 +48,9 @@ internal sealed class HandlerRunner(
         await handling.ConfigureAwait(false);
         return DecisionAttempt.Done;
     }
+
+    /// <summary>The commit is sent inside the middleware.</summary>
+    protected override Task<DecisionAttempt> FinishAsync() => Task.FromResult(DecisionAttempt.Done);
 
     protected override async Task<DecisionAttempt> SendAsync()
     {
@@ -49,6 +64,7 @@ internal sealed class HandlerRunner(
         else if (received.IsSettled)
         {
             log.NotSettled(received, attempt.Cause);
+            _lateFailure = attempt.Cause;
             return DecisionAttempt.Done;
         }
 
@@ -73,12 +89,29 @@ internal sealed class HandlerRunner(
     private async Task RunOnceAsync()
     {
         Commits.Clear();
+        _sent = null;
         var commit = NewCommit(received.Collector, handlerSpace: received.Space ?? SpaceScope.Default);
         var loads = new HandlerLoads(received.Space, (received.Topic, received.Key));
-        await loads.RecordAsync(() => commit.FillAsync(run)).ConfigureAwait(false);
+        await loads.RecordAsync(() => commit.FillAsync(_ => run(commit, () => CommitAsync(commit, loads)))).ConfigureAwait(false);
+    }
+
+    /// <summary>Throws unless the commit is applied.</summary>
+    private async Task CommitAsync(AtomicCommit commit, HandlerLoads loads)
+    {
+        commit.Transaction?.RequireSound();
+        commit.Close();
+        loads.End();
+        received.Batch.Calls.Faults?.EndRun();
         foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Draft.Batches]))
         {
             commit.Draft.Expect(topic, key, version);
+        }
+
+        var concluded = commit.Transaction is { } transaction ? await transaction.ConcludeAsync().ConfigureAwait(false) : null;
+        _sent = concluded?.Cause is null ? await base.FinishAsync().ConfigureAwait(false) : concluded;
+        if ((_sent.Cause ?? _lateFailure) is { } failure)
+        {
+            ExceptionDispatchInfo.Throw(failure);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Aggregates.Caching;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
@@ -107,6 +108,7 @@ public static class ActorClusterClientServices
         var cache = state.Get<AggregateCache>();
         cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
         HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
+        state.Get<RequestIds>().Service = provider.GetService<ServiceIdentity>()?.Name;
         state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
         foreach (var registered in provider.GetServices<RegisteredAggregate>())
         {

@@ -25,6 +25,10 @@ internal abstract class FaultInjector
     /// <param name="cancellation">Prevents further runs.</param>
     public abstract Task<T> RunAsync<T>(RepeatableWork work, Func<bool, Task<T>> run, CancellationToken cancellation);
 
+    /// <summary>Ends the current run just before its outcome is recorded, if that happens inside the run.</summary>
+    /// <exception cref="OperationCanceledException">The outcome is dropped. Let this end the run.</exception>
+    public abstract void EndRun();
+
     /// <summary>Makes a write of the current run, and may lose its response.</summary>
     /// <param name="call">The request's path.</param>
     /// <param name="send">Sends the request.</param>

@@ -110,6 +110,7 @@ internal static class LogKind
     public const int AgreeOnSafeRules = 2200;
     public const int Commit = 2230; // the message of commits.proto, which stands for all its parts
     public const int TurnWithCommit = 2231; // a worker's response with such a message
+    public const int IndexRequests = 2240; // the request IDs of events from before this format
     public const int RaiseRevision = 2250;
     public const int DismissMissed = 2251;
     public const int LogOut = 2260;

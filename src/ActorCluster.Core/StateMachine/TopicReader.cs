@@ -1,11 +1,12 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Machine;
 using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.StateMachine;
 
-/// <summary>Reads only the topics and events of a snapshot. It does not need the snapshot's store.</summary>
+/// <summary>Reads only the topics, events and format of a snapshot. It does not need the snapshot's store.</summary>
 internal static class TopicReader
 {
     public static EventStore Read(IEnumerable<ReadOnlyMemory<byte>> blocks, IReadOnlyList<IEventFile> files)
@@ -24,6 +25,11 @@ internal static class TopicReader
                 {
                     EventCursor.Read(ref reader, events, source, ref topic);
                 }
+            }
+
+            if (KindOf(block) == Block.Format)
+            {
+                events.Format = FormatCursor.Read(ref reader);
             }
 
             if (KindOf(block) == Block.End)

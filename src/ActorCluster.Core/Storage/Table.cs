@@ -9,7 +9,7 @@ namespace ActorCluster.Core.Storage;
 ///                                                           139–142, 250 links       252–253 derived IDs
 ///                                                           247–249 imports         214–215 services
 ///                                                           222–223, 238 workflows  235 services         236–237, 239 erasures
-///                                                           217–219 watches         220 services
+///                                                           217–219 watches         220 services         254 request IDs
 /// </code>
 /// Backups copy tables from <see cref="FirstPortable"/> on row by row. Lower ones have records of their own, as in earlier releases.
 /// </summary>

@@ -53,6 +53,7 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
 
         FollowAttempt();
         _current.Add(message);
+        LostMessages.Of(db)?.NoteAdded(db, log);
         if (FindRepeated(message) is { } repeated)
         {
             Withdraw(repeated, message);
@@ -151,6 +152,7 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
 
     private void OnSaving(object? sender, SavingChangesEventArgs saving)
     {
+        LostMessages.Of(db)?.Clear();
         FollowAttempt();
         if (_presumedRepeated.Count > 0 && ChangedEntities() is var changed
             && _leftChanged.Overlaps(changed) && !_leftChanged.IsSupersetOf(changed))

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
@@ -43,6 +44,7 @@ internal sealed class ActivityRunner(
             var text = request.Input is ['[', .. var inner, ']'] ? inner : request.Input;
             var value = values.Converter.Deserialize(text, activity.InputType);
             var result = await activity.RunAsync(attempt.ContextAround(context), value).ConfigureAwait(false);
+            IUnsavedWork.RequireNone(scope, "activity");
             values.Check(attempt, new(result, activity.OutputType));
             return result;
         }

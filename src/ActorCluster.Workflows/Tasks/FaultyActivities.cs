@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
@@ -39,7 +40,9 @@ internal sealed class FaultyActivities(FaultInjector faults, DataConverter value
         public async Task<object?> RunInScopeAsync(TaskActivityContext context, object? input)
         {
             await using var scope = services.CreateAsyncScope();
-            return await create(scope.ServiceProvider).RunAsync(context, input);
+            var result = await create(scope.ServiceProvider).RunAsync(context, input);
+            IUnsavedWork.RequireNone(scope.ServiceProvider, "activity");
+            return result;
         }
     }
 }

@@ -130,8 +130,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         var receiver = new GroupReceiver(new GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
         WorkProblem? obstacle = null;
-        using var runner = new HandlerRunner(
-            received, commit => Task.FromResult(commit.Put("k", "v")), next: null, new(Log, "t", "g"), TimeProvider.System, default)
+        using var runner = new HandlerRunner(received, HandleAsync, next: null, new(Log, "t", "g"), TimeProvider.System, default)
         {
             Report = reported => obstacle = reported,
         };
@@ -140,6 +139,12 @@ public sealed class HandlerCommitTests : ConsumerTestBase
 
         Assert.Equal(["Commit", "release"], node.Calls);
         Assert.Contains("write on k", obstacle?.Text);
+
+        static Task HandleAsync(AtomicCommit commit, Func<Task> send)
+        {
+            commit.Put("k", "v");
+            return send();
+        }
     }
 
     /// <summary>A node that denies commits, and accepts settlements.</summary>

@@ -9,7 +9,21 @@ namespace ActorCluster.Tests.Client.Consumers;
 /// <summary>No handler outlives its attempt, whatever its middleware does.</summary>
 public sealed class HandlerPipelineTests
 {
+    private int _commits;
+
     private delegate Task Script(Func<Task> runNext);
+
+    [Fact]
+    public async Task A_handler_that_ends_after_its_middleware_has_thrown_commits_nothing()
+    {
+        var handler = new TaskCompletionSource();
+        var attempt = RunAsync(runNext => runNext().WaitAsync(TimeSpan.Zero), () => handler.Task);
+
+        handler.SetResult();
+
+        await Assert.ThrowsAsync<TimeoutException>(() => attempt);
+        Assert.Equal(0, _commits);
+    }
 
     [Fact]
     public async Task An_attempt_lasts_until_its_handler_ends_even_if_middleware_has_thrown()
@@ -47,12 +61,17 @@ public sealed class HandlerPipelineTests
         }
     }
 
-    private static Task RunAsync(Script script, Func<Task> handle)
+    private Task RunAsync(Script script, Func<Task> handle)
     {
         var host = new ServiceCollection().AddSingleton(script).AddHandlerMiddleware<Scripted>().AddConsumer<Handler>("t", "g")
             .BuildServiceProvider();
-        var pipeline = new HandlerPipeline(host.GetRequiredService<ConsumerDefinition>(), host);
-        return pipeline.RunAsync(new((_, _) => handle(), () => null!), () => Assert.Fail("no call is late"), default);
+        var consumer = host.GetRequiredService<ConsumerDefinition>();
+        return new HandlerPipeline(consumer, [.. host.GetServices<MiddlewareDefinition>()], new((_, _) => handle(), () => null!), default)
+        {
+            CommitAsync = () => Task.FromResult(++_commits),
+            ReportLateCall = () => Assert.Fail("no call is late"),
+            ReportLateFailure = failure => Assert.Fail(failure.Message),
+        }.RunAsync(host);
     }
 
     private sealed class Scripted(Script script) : IHandlerMiddleware

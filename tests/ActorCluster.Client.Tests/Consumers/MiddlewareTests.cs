@@ -22,6 +22,7 @@ public sealed class MiddlewareTests : ConsumerTestBase
             Handled.Enqueue("after");
         });
 
+        await Eventually.HoldsAsync("the middleware has ended", () => Handled.Contains("after"));
         Assert.Equal(["before Credited { Amount = 5 } in g", "inner", "constructed for ann", "after"], Handled);
         Assert.Equal((0, true, true), await OutcomeAsync(host));
     }
@@ -31,10 +32,9 @@ public sealed class MiddlewareTests : ConsumerTestBase
     [InlineData("refuses", 1, false)]
     [InlineData("catches", 1, false)]
     [InlineData("does not await", 1, false)]
-    [InlineData("repeats", 1, false)]
     public async Task No_middleware_stores_a_part_of_a_handler_s_commit(string way, int deadLetters, bool isStored)
     {
-        await using var host = await HandleAsync(new Credited(way == "repeats" ? 1 : -1), async (received, runNext) =>
+        await using var host = await HandleAsync(new Credited(-1), async (received, runNext) =>
         {
             received.Commit.Put("seen", "");
             await (way switch
@@ -42,12 +42,36 @@ public sealed class MiddlewareTests : ConsumerTestBase
                 "skips" => Task.CompletedTask,
                 "refuses" => throw new UnprocessableEventException("no"),
                 "catches" => Record.ExceptionAsync(runNext),
-                "does not await" => Task.FromResult(runNext()),
-                _ => Task.WhenAll(runNext(), runNext()),
+                _ => Task.FromResult(runNext()),
             });
         });
 
         Assert.Equal((deadLetters, isStored, false), await OutcomeAsync(host));
+    }
+
+    [Theory]
+    [InlineData("adds", "its commit is closed")]
+    [InlineData("repeats", "has run it twice")]
+    [InlineData("throws", "too late")]
+    public async Task A_failure_after_the_commit_is_logged_and_repeats_nothing(string way, string message)
+    {
+        Exception? late = null;
+        await using var host = await HandleAsync(new Credited(5), async (received, runNext) =>
+        {
+            await runNext();
+            late = await Record.ExceptionAsync(() => way switch
+            {
+                "adds" => Task.FromResult(received.Commit.Put("seen", "")),
+                "repeats" => runNext(),
+                _ => throw new UnprocessableEventException("too late"),
+            });
+            throw late!;
+        });
+
+        await Log.WaitForAsync("has committed offset 1");
+        Assert.Contains(message, late!.Message);
+        Assert.Equal((0, false, true), await OutcomeAsync(host));
+        Assert.Equal(["inner", "constructed for ann"], Handled);
     }
 
     [Fact]

@@ -19,7 +19,8 @@ public sealed partial class HistoryTests
     [Fact]
     public void Only_the_state_and_admission_read_the_agreed_format()
     {
-        Assert.Equal(["EventStore", "ReplicatedState", "StateCounts", "StateLoader"], FilesUsing([Member("EventStore", "Format")]));
+        string[] expected = ["EventStore", "ReplicatedState", "StateCounts", "StateLoader", "TopicReader"];
+        Assert.Equal(expected, FilesUsing([Member("EventStore", "Format")]));
         Assert.Single(FilesUsing([Member("StateCounts", "AgreedFormat")]));
     }
 
@@ -61,6 +62,7 @@ public sealed partial class HistoryTests
             "EarlierDefaults: ActivityRunner AppendGuard CommitSteps HeldItem MistakeException NamedWorker OpenStream Refusals "
                 + "ServiceIdentity TurnDecisions WorkerStream",
             "EarlierInstanceRules: CurrentVersion Instance LeasedWorkQuery",
+            "EarlierRequestSearch: EventsFeature TopicsService",
             "EarlierRules: EventStore RuleContext",
             "EarlierStepInputs: CommitSteps ServiceFormat StepCommits",
             "FiledSegments: ActorLoader",
@@ -70,6 +72,7 @@ public sealed partial class HistoryTests
             "Format6Workflows: WorkflowStore",
             "Format7Workflows: WorkflowStore",
             "Format8Workflows: WorkflowStore",
+            "IndexRequests: TopicKinds",
             "LeaselessLog: KvStore",
             "RetiredEventKinds: KafkaKinds TopicKinds",
             "RetiredWorkflowKinds: WorkflowKinds",

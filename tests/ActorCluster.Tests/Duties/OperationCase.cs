@@ -11,6 +11,7 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Keys;
+using ActorCluster.Core.Legacy.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Services;
@@ -121,6 +122,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, WireOperations.Of(LogKind.CancelDelayed, new CancelDelayed("t", "k", "").Encode().Span)),
         new(Data, WireOperations.Of(LogKind.RaiseInCommit, WorkflowCoding.Encode(new RaiseWorkflowEvent("none", "e", null)).Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
+        new(Data, WireOperations.Of(new IndexRequests("t", "k", 0, 1, 1, [new byte[16]]))),
         new(Nothing, Of(new EraseStream("none", "k"))),
         new(Nothing, WireOperations.Of(LogKind.Forget, new ForgetStream("none", "k", []).Encode().Span)),
     ];

@@ -17,8 +17,6 @@ internal abstract record FoldedStream
     /// <summary>The latest time of the events so far.</summary>
     public DateTimeOffset LatestAt { get; init; }
 
-    public RecentRequests Requests { get; init; } = RecentRequests.None;
-
     /// <summary>How many events were folded since a snapshot was read or tried.</summary>
     public long EventsSinceSnapshot { get; init; }
 
@@ -44,7 +42,7 @@ internal sealed record FoldedStream<T>(KeptState<T>? Kept) : FoldedStream
 {
     public static FoldedStream<T> Empty { get; } = new(new SharedState<T>(null, bytes: 0));
 
-    public override long Bytes => Requests.Bytes + (Kept?.Bytes ?? 0);
+    public override long Bytes => Kept?.Bytes ?? 0;
 
     public override bool IsKept => Kept is not null;
 }

@@ -30,8 +30,8 @@ internal sealed class UnreadStates
     public static StreamCondition ConditionOf(string topic, string key, FoldedStream state) =>
         new() { Topic = topic, Key = key, Version = state.Version, LogId = state.LogId, LastOffset = state.Offset };
 
-    /// <returns>Null if the decision must read first.</returns>
-    public FoldedStream<T>? Find<T>(ClusterCalls calls, string topic, string key, bool expectsNew)
+    /// <returns>Null if the decision must read first. One with a request ID must, unless the stream has no events.</returns>
+    public FoldedStream<T>? Find<T>(ClusterCalls calls, string topic, string key, bool expectsNew, bool hasRequestId)
         where T : class
     {
         if (!_trust.TryGetValue((calls.Space, typeof(T)), out var trust))
@@ -44,7 +44,8 @@ internal sealed class UnreadStates
             return expectsNew ? FoldedStream<T>.Empty with { LogId = trust.LogId } : null;
         }
 
-        if (trust.ReadsDue > 0 || cached is not { IsBehind: false, UnreadUpdates: < Run } || StreamSnapshots<T>.IsDue(cached))
+        if (trust.ReadsDue > 0 || cached is not { IsBehind: false, UnreadUpdates: < Run } || StreamSnapshots<T>.IsDue(cached)
+            || (hasRequestId && cached.Version > 0))
         {
             return null;
         }

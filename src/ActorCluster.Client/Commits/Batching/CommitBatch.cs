@@ -28,6 +28,9 @@ internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string ke
     private TimeSpan _deciding;
     private Queue<Ticket> _waiting = [];
 
+    /// <summary>The request IDs that the round has looked up, and whether the stream or an earlier proposal has them.</summary>
+    private Dictionary<string, bool> _requests = [];
+
     /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
     public void Add(Ticket ticket) => _joined.Add(ticket);
 
@@ -70,10 +73,32 @@ internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string ke
     }
 
     /// <summary>Several commits share their read, which also confirms the refusals of all.</summary>
-    private Basis? FindUnread(ClusterCalls bound) =>
-        _joined is [{ IsRepeated: false } only] && UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew) is { } cached
-            ? new(bound, cached) { IsUnread = true }
-            : null;
+    private Basis? FindUnread(ClusterCalls bound)
+    {
+        if (_joined is not [{ IsRepeated: false } only]
+            || UnreadStates.Of(calls).Find<T>(bound, topic, key, only.ExpectsNew, only.RequestId is not null) is not { } cached)
+        {
+            return null;
+        }
+
+        _requests = NextRequestIds().ToDictionary(id => id, _ => false);
+        return new(bound, cached) { IsUnread = true };
+    }
+
+    /// <summary>As many as one read can look up. The round ends before the first commit with another one.</summary>
+    private List<string> NextRequestIds()
+    {
+        List<string> ids = [];
+        var length = 0;
+        var waiting = _waiting.Select(ticket => ticket.RequestId).OfType<string>();
+        foreach (var id in waiting.Take(MaxProposals).TakeWhile(_ => length < MaxBytes))
+        {
+            ids.Add(id);
+            length += id.Length;
+        }
+
+        return ids;
+    }
 
     private async Task<Basis?> TryLoadAsync(ClusterCalls bound)
     {
@@ -85,8 +110,10 @@ internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string ke
             {
                 Claim = _waiting.Max(ticket => ticket.Terms.Claim),
                 IsRepeated = _waiting.Any(ticket => ticket.IsRepeated),
+                Requests = NextRequestIds(),
             };
             var (stream, state) = await loader.LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+            _requests = new(loader.KnownRequests);
             return new(bound, stream) { State = state };
         }
         catch (Exception failure)
@@ -107,16 +134,22 @@ internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string ke
         FoldedStream? stream = loaded.Stream;
         var state = loaded.State;
         var bytes = 0;
-        while (stream is not null && _waiting.TryDequeue(out var ticket))
+        while (stream is not null && _waiting.TryPeek(out var ticket) && IsLookedUp(ticket))
         {
+            _waiting.Dequeue();
             var predecessor = proposals.LastOrDefault()?.Task;
-            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state };
+            (string, bool)? request = ticket.RequestId is { } id ? (id, _requests[id]) : null;
+            var basis = loaded with { Stream = stream, Predecessor = predecessor, State = state, Request = request };
             state = null;
             if (await OfferAsync(ticket, basis).ConfigureAwait(false) is { } proposal)
             {
                 proposals.Add(proposal);
                 bytes += proposal.Request.CalculateSize();
                 stream = proposal.After;
+                foreach (var added in RequestIds.In(proposal.Request))
+                {
+                    _requests[added] = true;
+                }
             }
 
             if (proposals.Count == MaxProposals || bytes > MaxBytes || calls.Clock.GetElapsedTime(began) > MaxDeciding)
@@ -127,6 +160,8 @@ internal sealed class CommitBatch<T>(ClusterCalls calls, string topic, string ke
 
         return proposals;
     }
+
+    private bool IsLookedUp(Ticket ticket) => ticket.RequestId is null || _requests.ContainsKey(ticket.RequestId);
 
     private async Task<Proposal?> OfferAsync(Ticket ticket, Basis basis)
     {

@@ -19,6 +19,9 @@ internal sealed record Basis(ClusterCalls Calls, FoldedStream Stream)
     /// <summary>Whether the state is from <see cref="UnreadStates"/>, so that only an append can confirm it.</summary>
     public bool IsUnread { get; init; }
 
+    /// <summary>The request ID of the commit's first update of the stream, and whether the state has it; null without an ID.</summary>
+    public (string Id, bool IsKnown)? Request { get; init; }
+
     /// <summary>Whether the batch waits for a decision that does not complete synchronously.</summary>
     public bool AwaitsDecision { get; init; }
 }

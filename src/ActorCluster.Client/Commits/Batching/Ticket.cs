@@ -28,6 +28,9 @@ internal sealed class Ticket(BatchTerms terms, CancellationToken cancellation)
     /// <summary>Whether the caller expects a stream without events.</summary>
     public bool ExpectsNew { get; init; }
 
+    /// <summary>The update's; null for none.</summary>
+    public string? RequestId { get; init; }
+
     public CancellationToken Cancellation => cancellation;
 
     /// <summary>Waits for the commit's batch. After that, the caller must call <see cref="TryHandIn"/>.</summary>

@@ -50,7 +50,7 @@ internal sealed class AppendGuard
     /// <summary>The application uses a class as the aggregate of a topic.</summary>
     public void NoteUse(string topic, Type aggregate) => _aggregatesByTopic.GetOrAdd(topic, (aggregate, IsRegistered: false));
 
-    /// <summary>Call it for an update without a request ID.</summary>
+    /// <summary>Call it for an update that no request ID covers.</summary>
     /// <exception cref="InvalidOperationException">The caller has a commit of its own, and may run again.</exception>
     public void RefuseRepeatableUpdate(Type aggregate, string? space)
     {

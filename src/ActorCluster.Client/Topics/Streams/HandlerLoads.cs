@@ -26,9 +26,12 @@ internal sealed class HandlerLoads(string? space, (string Topic, string Key) own
         }
         finally
         {
-            _hasEnded = true;
+            End();
         }
     }
+
+    /// <summary>The handler has returned. Middleware that goes on after its commit is no part of it.</summary>
+    public void End() => _hasEnded = true;
 
     /// <exception cref="InvalidOperationException">It is the stream of the handler's event.</exception>
     public void RefuseOwnStream(string topic, string key)

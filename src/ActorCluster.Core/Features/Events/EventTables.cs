@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Events;
 /// <summary>The tables that can hold a key's events. A node compacts them after an erasure.</summary>
 internal static class EventTables
 {
-    /// <summary>Topic, key → version.</summary>
+    /// <summary>Topic, key → version, and a number of <see cref="Streams.StreamRequests"/>.</summary>
     public static readonly Table Versions = new(128);
 
     /// <summary>Topic, key, version → offset, and the event itself if it is small.</summary>
@@ -44,4 +44,7 @@ internal static class EventTables
 
     /// <summary>Topic, entry, hash of a key → version and last offset. See <see cref="Streams.ErasureFeed"/>.</summary>
     public static readonly Table ErasureFeed = new(239);
+
+    /// <summary>Topic, key, hash of a request ID → nothing. See <see cref="Streams.StreamRequests"/>.</summary>
+    public static readonly Table Requests = new(254);
 }

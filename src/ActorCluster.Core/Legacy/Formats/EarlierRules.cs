@@ -91,6 +91,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Two executions of one workflow instance can have turns with the same time.</summary>
     public bool RepeatsTurnTimes => agreedFormat < LogFormat.SafeRules;
 
+    /// <summary>The request IDs of a stream are not indexed, and a forgetting keeps only those of its last 1,000 events.</summary>
+    public bool OmitsRequestIndex => agreedFormat < LogFormat.SafeRules;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json.Serialization;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
@@ -20,21 +21,23 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
         RequestSpans.Continue(call.Headers);
         var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitChecks.Parse(message.ToBytes().ToArray());
 
-        return await commits.CommitAsync(request, RequiredLog.OfCachedStates(call), call.RequestAborted);
+        return await commits.CommitAsync(request, RequiredLog.OfCachedStates(call), UserOf(call.Http), call.RequestAborted);
     }
 
     public async Task PostAsync(HttpContext context)
     {
         var commit = await CommitBodies.ReadAsync(context, limits);
-        var response = await commits.CommitAsync(commit, logId: 0, context.RequestAborted);
+        var response = await commits.CommitAsync(commit, logId: 0, UserOf(context), context.RequestAborted);
         var batches = response.Batches.Select(each =>
-            new PublishedReply(each.FirstOffset, each.LastOffset, each.Duplicates, each.Duplicates > 0 ? each.Offsets : null));
+            new PublishedReply(each.FirstOffset, each.LastOffset, each.Duplicates, each.Offsets.Count > 0 ? each.Offsets : null));
         var sagaIds = commit.Start.Select(start => start.Id);
         var workflowIds = commit.StartWorkflows.Select(start => start.Id);
         var forgotten = commit.Forget.Count == 0 ? null : response.Forgotten.Select(Client.ForgetResult.Of);
         var reply = new CommitReply(response.Revision, response.IsRepeat, batches, sagaIds, workflowIds, forgotten);
         await HttpReplies.WriteAsync(context, reply);
     }
+
+    private static string? UserOf(HttpContext? context) => context?.Features.Get<Caller>()?.Login.User;
 }
 
 internal sealed record CommitReply(

@@ -1,8 +1,6 @@
 using System.Buffers.Text;
 using System.Collections;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
@@ -23,7 +21,7 @@ namespace ActorCluster.Commits;
 /// </summary>
 internal static class CommitBodies
 {
-    /// <summary>Starts without an ID get one. With an <c>Idempotency-Key</c>, those IDs and the events' follow from that key.</summary>
+    /// <summary>Starts without an ID get one. A request ID or an <c>Idempotency-Key</c> decides it, and the latter the events' too.</summary>
     /// <inheritdoc cref="Read" path="/exception"/>
     public static async Task<CommitRequest> ReadAsync(HttpContext context, RequestSettings? limits = null)
     {
@@ -32,9 +30,10 @@ internal static class CommitBodies
         var request = Read(body, limits is null ? null : batches => IdempotencyKeys.WithIds(context.Request, batches, limits));
         if (key.Length > 0 && request.Publish.Count == 0)
         {
-            throw new BadRequestException("an Idempotency-Key is remembered with the commit's events: publish one, or use a condition");
+            throw new BadRequestException("an Idempotency-Key is remembered with the commit's events: publish one, or give a requestId");
         }
 
+        key = request.HasRequestId ? request.RequestId : key;
         foreach (var index in WithoutId("start"))
         {
             request.Start[index].Id = NewId(key, index);
@@ -192,7 +191,6 @@ internal static class CommitBodies
         }
     }
 
-    private static string NewId(string idempotencyKey, int index) => idempotencyKey.Length == 0
-        ? $"{Guid.CreateVersion7():N}"
-        : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{idempotencyKey}#{index}")).AsSpan(0, 16));
+    private static string NewId(string requestId, int index) =>
+        requestId.Length == 0 ? $"{Guid.CreateVersion7():N}" : RequestIds.StartIdOf(requestId, index);
 }

@@ -34,9 +34,8 @@ internal abstract class CommitPart(int number, Tally tally) : DeclaredKind(LogKi
 
     public IList ItemsIn(CommitRequest request) => Field.Accessor.GetValue(request) switch
     {
-        null => Array.Empty<object>(),
         IList items => items,
-        var only => new[] { only },
+        var only => Field.Accessor.HasValue(request) ? new[] { only } : Array.Empty<object>(),
     };
 
     /// <exception cref="Http.BadRequestException">The item is malformed.</exception>

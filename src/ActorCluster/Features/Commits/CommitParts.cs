@@ -29,7 +29,7 @@ namespace ActorCluster.Commits;
 /// <summary>All that a node knows of the parts of a commit, whether a request, a handler or a workflow sends it.</summary>
 internal static class CommitParts
 {
-    /// <summary>In the order of applying. An ended delivery is reported first, and a saga hears its commit's events.</summary>
+    /// <summary>In the order of applying. An ended delivery is reported first, then a repeat. A saga hears its commit's events.</summary>
     public static readonly CommitPart[] All =
     [
         new CommitPart<KeyCondition, RequireKeys>(ConditionsFieldNumber, Tally.Conditions)
@@ -53,6 +53,19 @@ internal static class CommitParts
             },
             Permission = (caller, held) => CheckGroupAsync(caller, held.Topic, held.Group),
             Cost = _ => FreesSpace,
+            Audit = null,
+            IsOpenToSteps = false,
+        },
+        new CommitPart<string, RememberRequest>(RequestIdFieldNumber, Tally.None)
+        {
+            Read = hash => new(hash),
+            Check = id => NotEmpty(id, "requestId"),
+            Permission = (caller, _) =>
+            {
+                caller.RequireNoStranger();
+                return default;
+            },
+            Cost = _ => Data,
             Audit = null,
             IsOpenToSteps = false,
         },

@@ -1,6 +1,8 @@
+using System.Text;
 using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
@@ -17,7 +19,8 @@ namespace ActorCluster.Commits;
 
 /// <summary>Puts the commit of a request or a handler into the log, as one entry.</summary>
 internal sealed class CommitService(
-    CommitChecks checks, FormatGate formats, SagaService sagas, WaitingMembers waiting, EventSettings events, TimeProvider time)
+    CommitChecks checks, FormatGate formats, SagaService sagas, WaitingMembers waiting, IReplica replica, EventSettings events,
+    TimeProvider time)
 {
     /// <summary>Null without an archive.</summary>
     public ArchiveSettings? Archive { get; init; }
@@ -26,13 +29,47 @@ internal sealed class CommitService(
 
     /// <param name="commit">The commit, which is left as it is.</param>
     /// <param name="logId">The log whose cached states the conditions can confirm; 0 for none.</param>
+    /// <param name="user">Owns the request ID, so that no other user can use it up; null without a login.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="BadRequestException">The commit is malformed, or exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
-    public async Task<CommitResponse> CommitAsync(CommitRequest commit, ulong logId, CancellationToken cancellation)
+    public async Task<CommitResponse> CommitAsync(CommitRequest commit, ulong logId, string? user, CancellationToken cancellation)
     {
         checks.Check(commit);
-        var operations = OperationsOf(CommitChecks.Complete(commit, logId, Traces.Current));
+        if (commit.HasRequestId)
+        {
+            commit = new(commit) { RequestId = Convert.ToHexStringLower(StreamRequests.HashOf(topic: "", user ?? "", commit.RequestId)) };
+            if (commit.Equals(new() { RequestId = commit.RequestId }))
+            {
+                return await LookUpAsync(commit.RequestId, cancellation);
+            }
+        }
+
+        var answer = await SubmitAsync(CommitChecks.Complete(commit, logId, Traces.Current), cancellation);
+        if (answer.Failure?.Condition != RememberRequest.Condition)
+        {
+            return ResponseOf(commit, answer.EnsureSuccess());
+        }
+
+        var repeat = commit.Acknowledge is null
+            ? new() { Revision = answer.Revision }
+            : await CommitAsync(new() { Acknowledge = commit.Acknowledge }, logId, user, cancellation);
+        repeat.IsRepeat = true;
+        repeat.Batches.Add(commit.Publish.Select(batch => new PublishResponse { Duplicates = batch.Events.Count }));
+        repeat.Forgotten.Add(commit.Forget.Select(_ => new Forgotten()));
+        return repeat;
+    }
+
+    private async Task<CommitResponse> LookUpAsync(string requestId, CancellationToken cancellation)
+    {
+        var query = new RequestQuery(new(Encoding.UTF8.GetBytes(requestId)));
+        var read = await replica.ReadAsync(query, Consistency.Linearizable, cancellation);
+        return new() { Revision = read.Revision, IsRepeat = ((RequestStatus)read.Result!).IsKnown };
+    }
+
+    private async Task<Answer> SubmitAsync(CommitRequest commit, CancellationToken cancellation)
+    {
+        var operations = OperationsOf(commit);
         if (commit.Acknowledge is { NextTicket: not 0 } held)
         {
             var holdMs = (long)events.RedeliverAfter.TotalMilliseconds;
@@ -42,11 +79,11 @@ internal sealed class CommitService(
             var answer = await ExecuteAsync(commit, [.. operations, TopicChangeTranslation.OperationOf(next)], cancellation);
             if (answer.Failure?.Code is not (Failure.Types.Code.NoSpace or Failure.Types.Code.TooLarge))
             {
-                return ResponseOf(commit, answer.EnsureSuccess());
+                return answer;
             }
         }
 
-        return ResponseOf(commit, (await ExecuteAsync(commit, operations, cancellation)).EnsureSuccess());
+        return await ExecuteAsync(commit, operations, cancellation);
     }
 
     private static Operation OperationOf(SagaStart wire)

@@ -37,7 +37,7 @@ internal sealed class CommitsFeature : ServedFeature
         new(ChecksOf(replica), replica.Gate, replica, replica.Capacity, replica.Formats) { Space = replica.Scope.Space };
 
     private static CommitService ServiceOf(Replica replica) => new(
-        ChecksOf(replica), replica.Formats, replica.SagaService, replica.TopicService.Calls.Waiting, replica.Settings.Events,
+        ChecksOf(replica), replica.Formats, replica.SagaService, replica.TopicService.Calls.Waiting, replica, replica.Settings.Events,
         replica.WorkflowService.Time)
     {
         Archive = replica.Node.Settings.Archive,

@@ -3,6 +3,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Topics;
 using ActorCluster.Events.Routes;
 using ActorCluster.Events.Webhooks;
+using ActorCluster.Legacy.Events;
 using ActorCluster.Machine;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
@@ -77,7 +78,7 @@ internal sealed class EventsFeature : ServedFeature
 
     private static TopicsService ServiceOf(Replica replica) => new(
         replica.TopicService, replica.Services.Get<StreamClaims>(), replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers,
-        replica.Settings.Events);
+        replica.Settings.Events, new EarlierRequestSearch(replica, replica.TopicService.Calls, replica.Formats));
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 

@@ -7,6 +7,7 @@ using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Legacy.Events;
 using ActorCluster.Core.Storage;
 using ActorCluster.Legacy.Events;
 using static ActorCluster.Access.NamedPermissions;
@@ -57,6 +58,7 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamEnd, RequireStreamVersion.DecodeWithOffset, _ => StoresNothing),
+        new HandCodedKind<IndexRequests>(LogKind.IndexRequests, IndexRequests.Decode, _ => Data),
         new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareIgnoredTypes, ChangeCoding.DecodeIgnoredTypes, CostOf),

@@ -17,7 +17,7 @@ public abstract class ProductHost : IAsyncLifetime
 
     protected Func<TopicEvent<Wished>, Task> Script { get; set; } = _ => Task.CompletedTask;
 
-    public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services => services
+    public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services => Configure(services
         .AddActorClusterService("shop")
         .AddRefusal<SoldOutException>()
         .AddAggregate<Product>()
@@ -26,9 +26,13 @@ public abstract class ProductHost : IAsyncLifetime
         {
             consumer.Concurrency = 32;
             consumer.Group = new() { MaxAttempts = 1, BlockKey = false };
-        }));
+        })));
 
     public async Task DisposeAsync() => await Host.DisposeAsync();
+
+    protected virtual void Configure(IServiceCollection services)
+    {
+    }
 
     /// <summary>A client with a cache and queues of its own, as another instance has.</summary>
     protected ActorClusterClient NewInstance() => Host.Services.GetRequiredService<ClusterNode>().CreateClient();

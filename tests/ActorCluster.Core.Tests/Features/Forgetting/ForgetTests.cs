@@ -173,7 +173,7 @@ public sealed class ForgetTests
         _rig.Must(Request("ann", "r1"));
         Forget("ann");
         _rig.Restart();
-        _rig.NowUnixMs += ForgottenRequests.KeptMs - 1;
+        _rig.NowUnixMs += KeptRequests.KeptMs - 1;
 
         Assert.Contains("its stream was forgotten", _rig.Apply(Request("ann", "r1")).Rejection?.Message);
         _rig.Must(Request("bob", "r1"));

@@ -23,7 +23,30 @@ public sealed class CommitRouteTests(EventNode node) : IClassFixture<EventNode>
         Assert.Equal(1, (await node.CallAsync(200, "GET plain")).GetProperty("events").GetInt32());
     }
 
+    [Fact]
+    public async Task A_repeated_request_id_only_acknowledges_its_event()
+    {
+        const string Writes = """ "requestId": "r", "put": [{"key": "once", "value": 1}], "startWorkflows": [{"name": "flow"}]""";
+        await node.CallAsync(200, "POST held/events", """[{"type": "t", "data": 1}]""");
+        var generation = (await node.CallAsync(200, "POST held/groups/g/receive", """{"member": "m"}""")).GetProperty("generation");
+        var held = $$"""{"topic": "held", "group": "g", "member": "m", "generation": {{generation}}, "offset": 1, "delivery": 1}""";
+        Assert.False(await IsKnownAsync());
+
+        var first = await node.CallAsync(200, Route, $"{{{Writes}}}");
+        var repeat = await node.CallAsync(200, Route, $"{{{Writes}, \"acknowledge\": {held}}}");
+
+        Assert.True(await IsKnownAsync());
+        Assert.Equal((false, true), (first.GetProperty("isRepeat").GetBoolean(), repeat.GetProperty("isRepeat").GetBoolean()));
+        Assert.Equal($"{first.GetProperty("workflowIds")}", $"{repeat.GetProperty("workflowIds")}");
+        Assert.Equal(1, (await node.Client.Keys.GetAsync("once"))!.Version);
+        Assert.Equal(1, (await node.Client.Topics.GetGroupAsync("held", "g"))!.Position);
+
+        async Task<bool> IsKnownAsync() =>
+            (await node.CallAsync(200, Route, """{"requestId": "r"}""")).GetProperty("isRepeat").GetBoolean();
+    }
+
     [Theory]
+    [InlineData("{'requestId': '', 'delete': [{'key': 'k'}]}", "requestId")]
     [InlineData("{}", "the commit is empty")]
     [InlineData("[]", "must be a JSON object")]
     [InlineData("{'condition': []}", "not known")]

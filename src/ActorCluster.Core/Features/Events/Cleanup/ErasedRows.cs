@@ -19,7 +19,7 @@ internal sealed class ErasedRows
     public static IEnumerable<Table> Tables =>
     [
         EventTables.Versions, EventTables.Entries, EventTables.Snapshots, EventTables.Copies, EventTables.Delayed,
-        EventTables.ErasedVersions, EventTables.LastValues, EventTables.Tombstones, EventTables.Compactions,
+        EventTables.ErasedVersions, EventTables.LastValues, EventTables.Tombstones, EventTables.Compactions, EventTables.Requests,
     ];
 
     /// <summary>The range belongs to the erasure that <see cref="Seal"/> gets next.</summary>

@@ -1,57 +1,38 @@
-using System.Security.Cryptography;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events.Streams;
 
 /// <summary>
-/// A client recognizes a repeated request by a header of the stream's events, which a forgetting erases. So the state keeps hashes of
-/// those requests for a week, and refuses their events. Later forgettings remove the hashes that have expired.
+/// A forgetting erases the stream's request IDs with its events, so a late retry would bring the person back. Their hashes therefore become
+/// <see cref="KeptRequests"/>, and events with those IDs are refused.
 /// </summary>
 internal static class ForgottenRequests
 {
-    public const long KeptMs = 7 * 86_400_000L;
-
-    private const string Header = "actorcluster-request";
-    private const int HashBytes = 16;
-    private const int MaxEventsRead = 1000;
-
-    /// <summary>The hash of a topic, a key and a request's ID → the time until which the request is refused.</summary>
-    private static readonly Table Hashes = new(236);
-
-    /// <summary>That time, and the hash.</summary>
-    private static readonly Table Expiries = new(237);
+    /// <summary>Earlier releases kept the requests of so many events. Each forgetting removes at least twice as many expired ones.</summary>
+    private const int LastEvents = 1000;
 
     /// <summary>Call it before the stream is erased.</summary>
     public static void Remember(RuleContext context, Topic topic, string key)
     {
         var store = context.Store;
-        var expiries = new TimerQueue(store, Expiries);
-        foreach (var expired in expiries.Due(context.NowUnixMs, 2 * MaxEventsRead))
-        {
-            expiries.Remove(expired.DueUnixMs, expired.Id);
-            store.Delete(Hashes, expired.Id);
-        }
-
-        var events = topic.Keys.Read(store, topic.Log, key, lowest: 1, topic.Keys.VersionOf(key), isBackwards: true).Take(MaxEventsRead);
-        foreach (var request in events.Select(each => each.Event.Headers.GetValueOrDefault(Header)).OfType<string>().ToList())
-        {
-            var hash = HashOf(topic.Name, key, request);
-            if (store.Count(Hashes, hash) is > 0 and var earlier)
-            {
-                expiries.Remove(earlier, hash);
-            }
-
-            store.SetCount(Hashes, hash, context.NowUnixMs + KeptMs);
-            expiries.Add(context.NowUnixMs + KeptMs, hash);
-        }
+        var missingThrough = StreamRequests.MissingThrough(store, topic.Name, key);
+        var unindexed = topic.Keys.Read(store, topic.Log, key, lowest: 1, missingThrough, isBackwards: true);
+        List<byte[]> hashes =
+        [
+            .. StreamRequests.HashesIn(store, topic.Name, key),
+            .. StreamRequests.HashesOf(topic.Name, context.Earlier.OmitsRequestIndex ? unindexed.Take(LastEvents) : unindexed),
+        ];
+        var kept = context.Open<KeptRequests>();
+        kept.RemoveExpired(2 * Math.Max(LastEvents, hashes.Count));
+        hashes.ForEach(hash => kept.Add(hash));
     }
 
     public static Rejection? Check(IStoreReader rows, Publish publish, long nowUnixMs)
     {
         foreach (var each in publish.Events)
         {
-            if (each.Headers.TryGetValue(Header, out var id) && rows.Count(Hashes, HashOf(publish.Topic, each.Key, id)) > nowUnixMs)
+            if (StreamRequests.HashOf(publish.Topic, each.Key, each.Headers) is { } hash && KeptRequests.Contains(rows, hash, nowUnixMs))
             {
                 var problem = $"a request to topic '{publish.Topic}' was applied before, and its stream was forgotten since";
                 return new(RejectionReason.NotFound, $"{problem}: nothing was published");
@@ -60,7 +41,4 @@ internal static class ForgottenRequests
 
         return null;
     }
-
-    private static byte[] HashOf(string topic, string key, string request) =>
-        SHA256.HashData(new StoreKey().Text(topic).Text(key).Text(request))[..HashBytes];
 }

@@ -17,7 +17,8 @@ internal sealed class KeyIndex(Topic topic)
     private const int MaxIndexedBytesAtOnce = 16 << 20;
     private const int MaxKeyShown = 200;
 
-    private static readonly Table[] Tables = [EventTables.Versions, EventTables.Entries, EventTables.Snapshots, EventTables.Copies];
+    private static readonly Table[] Tables =
+        [EventTables.Versions, EventTables.Entries, EventTables.Snapshots, EventTables.Copies, EventTables.Requests];
 
     /// <summary>An index that is added to a long topic is built over several entries.</summary>
     public long IndexedThrough { get; set; }
@@ -44,10 +45,7 @@ internal sealed class KeyIndex(Topic topic)
     public long VersionOf(string key) => VersionIn(Store, key);
 
     /// <inheritdoc cref="VersionOf"/>
-    public long VersionIn(IStoreReader rows, string key) =>
-        (rows.Get(EventTables.Versions, KeyOf(key)) ?? rows.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
-            ? new CompactReader(row).Number()
-            : 0;
+    public long VersionIn(IStoreReader rows, string key) => VersionIn(rows, key, rows.Get(EventTables.Versions, KeyOf(key)));
 
     /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
     public Rejection? Mismatch(IReadOnlyList<KeyVersionCheck> checks, string result)
@@ -280,11 +278,27 @@ internal sealed class KeyIndex(Topic topic)
             return;
         }
 
-        var version = VersionIn(rows, added.Key) + 1;
         var key = KeyOf(added.Key);
-        rows.PutNumbers(EventTables.Versions, key, version);
+        var before = rows.Get(EventTables.Versions, key);
+        var version = VersionIn(rows, added.Key, before) + 1;
+        if (topic.Store.Earlier.OmitsRequestIndex)
+        {
+            rows.PutNumbers(EventTables.Versions, key, version);
+        }
+        else
+        {
+            rows.PutNumbers(EventTables.Versions, key, version, StreamRequests.MissingThrough(before));
+            if (StreamRequests.HashOf(topic.Name, added.Key, added.Headers) is { } request)
+            {
+                StreamRequests.Add(rows, topic.Name, added.Key, request);
+            }
+        }
+
         rows.Put(EventTables.Entries, key.Number(version), RowOf(added));
     }
+
+    private long VersionIn(IStoreReader rows, string key, byte[]? versionRow) =>
+        (versionRow ?? rows.Get(EventTables.ErasedVersions, HashOf(key))) is { } row ? new CompactReader(row).Number() : 0;
 
     private static ReadOnlySpan<byte> RowOf(Event added)
     {

@@ -93,6 +93,9 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
     /// <summary>If the stream still has this event, the page begins after it, unless the snapshot saves many more events.</summary>
     public KnownEvent? Known { get; init; }
 
+    /// <summary>The request IDs to look up at the page's version.</summary>
+    public IReadOnlyList<string> Requests { get; init; } = [];
+
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
         if (StreamOperation.Check(context, Topic, Key) is { } rejection)
@@ -101,7 +104,7 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
         }
 
         var topic = context.Get<EventStore>().TopicOf(Topic);
-        var page = BeginPage(context.Store, topic.Log, topic.Keys);
+        var page = WithRequests(BeginPage(context.Store, topic.Log, topic.Keys), context.Store);
         var version = page.Version;
         var from = (page.BeginsAfter + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
         var (lowest, highest) = IsBackwards ? (1, Math.Min(from ?? version, version)) : (from ?? 1, version);
@@ -134,6 +137,12 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
             ? new(version, [], null, snapshot, log.First, log.Last)
             : new(version, [], null, null, log.First, log.Last) { KnownVersion = known };
     }
+
+    private StreamPage WithRequests(StreamPage page, IStoreReader rows) => Requests.Count == 0 ? page : page with
+    {
+        KnownRequests = [.. Requests.Where(request => StreamRequests.Contains(rows, Topic, Key, request))],
+        RequestsMissingThrough = StreamRequests.MissingThrough(rows, Topic, Key),
+    };
 
     private StreamSnapshot? SnapshotIn(IStoreReader rows, KeyIndex keys) =>
         Snapshot is var (name, tag) && keys.FindSnapshot(rows, Key, name) is { } found && found.Tag == tag ? found : null;
@@ -169,6 +178,12 @@ internal sealed record StreamPage(
 {
     /// <summary>The version of the reader's known event, if the page begins after that.</summary>
     public long? KnownVersion { get; init; }
+
+    /// <summary>Those of the query's request IDs that the index has.</summary>
+    public IReadOnlyList<string> KnownRequests { get; init; } = [];
+
+    /// <summary>The events through this version may have further ones.</summary>
+    public long RequestsMissingThrough { get; init; }
 
     public long? BeginsAfter => KnownVersion ?? Snapshot?.Version;
 }

@@ -6,6 +6,7 @@ using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
+using ActorCluster.Legacy.Events;
 using ActorCluster.Settings;
 using Google.Protobuf;
 using Grpc.Core;
@@ -19,7 +20,8 @@ namespace ActorCluster.Events.Routes;
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(
-    TopicService topics, StreamClaims claims, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
+    TopicService topics, StreamClaims claims, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits,
+    EarlierRequestSearch earlierRequests)
 {
     /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -50,6 +52,11 @@ internal class TopicsService(
     public async ValueTask<IMessage?> ReadStreamsAsync(UnaryRequest message, UnaryCall call)
     {
         var request = message.Read(P.ReadStreamsRequest.Parser);
+        if (request.Requests.Count > (request.Keys.Count == 1 ? StreamsQuery.MaxKeys : 0))
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"a read looks up at most {StreamsQuery.MaxKeys} requests, of one key");
+        }
+
         if (request is { Decider: not 0, Keys: [var key] })
         {
             var claimMs = request.ClaimMs > 0 && MayWrite(request.Topic, call) ? request.ClaimMs : 0;
@@ -65,7 +72,7 @@ internal class TopicsService(
 
         // One short stream is read without freezing the store.
         IReadOnlyList<StreamPage> pages = request.Keys is [var only]
-            ? [await topics.Calls.AskAsync<StreamPage>(query.QueryOf(only), level, call.RequestAborted)]
+            ? [await ReadAsync(query.QueryOf(only) with { Requests = request.Requests }, level, call)]
             : (await topics.Calls.AskAsync<FirstPages>(query, level, call.RequestAborted)).Pages;
         return new P.ReadStreamsResponse
         {
@@ -73,6 +80,7 @@ internal class TopicsService(
             LastOffset = pages[0].LastOffset,
             LogId = view.ClusterId,
             ConfirmsCachedStates = request.Decider != 0 && RequiredLog.OfCachedStates(call) != 0,
+            KnownRequests = request.Requests.Count == 0 ? null : new() { Ids = { pages[0].KnownRequests } },
         };
     }
 
@@ -162,6 +170,18 @@ internal class TopicsService(
         var settle = new SettleEvents(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
         return new P.AcknowledgeResponse { NotHeld = { (await topics.Calls.ChangeAsync(settle, call.RequestAborted)).NotHeld } };
+    }
+
+    private async Task<StreamPage> ReadAsync(StreamQuery query, ReadDemand level, UnaryCall call)
+    {
+        var page = await topics.Calls.AskAsync<StreamPage>(query, level, call.RequestAborted);
+        if (page.RequestsMissingThrough == 0)
+        {
+            return page;
+        }
+
+        var earlier = await earlierRequests.FindAsync(query, page.RequestsMissingThrough, MayWrite(query.Topic, call), call.RequestAborted);
+        return page with { KnownRequests = [.. page.KnownRequests.Union(earlier)] };
     }
 
     private bool MayWrite(string topic, UnaryCall call) => call.Http is not { } http || gate.IsOpenTo(http)

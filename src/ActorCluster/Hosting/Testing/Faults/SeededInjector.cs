@@ -40,20 +40,24 @@ internal sealed class SeededInjector(FaultPlan plan) : FaultInjector
         _hasRunWork = true;
         for (var number = 1; ; number++)
         {
-            var current = new Run(work, number);
+            var current = new Run(work, number) { IsRepeated = () => plan.Repeats(work, number) && CanRepeat() };
             _current.Value = current;
             try
             {
                 // In the caller's context: the code of a test may depend on its framework's synchronization context.
                 var result = await run(number > 1);
-                if (!plan.Repeats(work, number) || !CanRepeat())
+                if (current.HasEnded || !current.IsRepeated())
                 {
                     return result;
                 }
 
                 Record(current, "succeeded, and was repeated");
             }
-            catch (Exception failure) when (current.HasSeenLoss && !IsVerdict(failure) && CanRepeat())
+            catch (Exception) when (current.IsDropped)
+            {
+                Record(current, "succeeded, and was repeated");
+            }
+            catch (Exception failure) when (current is { HasSeenLoss: true, HasEnded: false } && !IsVerdict(failure) && CanRepeat())
             {
                 // The outage that took the response also takes the report of this failure.
                 Record(current, "then failed, and was repeated");
@@ -65,6 +69,17 @@ internal sealed class SeededInjector(FaultPlan plan) : FaultInjector
         }
 
         bool CanRepeat() => !cancellation.IsCancellationRequested && work.IsRecorded?.Invoke() != true;
+    }
+
+    public override void EndRun()
+    {
+        var run = _current.Value!;
+        run.HasEnded = true;
+        run.IsDropped = run.IsRepeated();
+        if (run.IsDropped)
+        {
+            throw new OperationCanceledException("the test's fault mode has dropped this run before its commit, as a crash would");
+        }
     }
 
     public override async Task<T> WriteAsync<T>(string call, Func<Task<T>> send, Func<Task<T>>? resend)
@@ -123,6 +138,11 @@ internal sealed class SeededInjector(FaultPlan plan) : FaultInjector
         public RepeatableWork Work => work;
 
         public int Number => number;
+
+        /// <summary>Whether a success is to be dropped.</summary>
+        public Func<bool> IsRepeated { get; init; } = () => false;
+
+        public bool IsDropped { get; set; }
 
         public bool HasSeenLoss { get; set; }
 

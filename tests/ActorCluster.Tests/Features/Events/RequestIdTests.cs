@@ -1,0 +1,115 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Formats;
+using Xunit;
+
+namespace ActorCluster.Tests.Events;
+
+/// <summary>Request IDs across log formats and users.</summary>
+public sealed class RequestIdTests
+{
+    [Theory]
+    [InlineData("", 3, false)]
+    [InlineData("", 25_000, true)]
+    [InlineData("hold-log-format = on", 25_000, false)]
+    public Task An_id_from_before_the_agreement_counts_and_a_long_stream_is_indexed(string settings, int count, bool isIndexed) =>
+        WithNodeAsync(settings, async node =>
+        {
+            await AppendEarlierAsync(node, count);
+            var counters = node.Client.Streams.Of<Counter>();
+
+            foreach (var id in new[] { 0, count / 2, count - 1, count, count, 0 })
+            {
+                await counters.UpdateAsync("k", $"{id}", _ => [new Counted()]);
+            }
+
+            Assert.Equal(new(count + 1), (await counters.LoadAsync("k")).State);
+            Assert.Equal(isIndexed, node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
+            Assert.Equal(isIndexed ? 0 : count + 1, await MissingThroughAsync(node));
+        });
+
+    [Fact]
+    public Task A_forgetting_keeps_the_ids_that_the_index_has_and_those_that_it_lacks() => WithNodeAsync("", async node =>
+    {
+        await AppendEarlierAsync(node, 1500);
+        await node.Client.CommitAsync("agree", new AtomicCommit().Put("k", ""));
+        await node.Client.Topics.PublishAsync(new EventBatch("counters", [WithId(1500)]) { IsUnchecked = true });
+        Assert.Equal(1500, await MissingThroughAsync(node));
+        var counters = node.Client.Streams.Of<Counter>();
+
+        await counters.ForgetAsync("k");
+
+        foreach (var id in new[] { "0", "1500" })
+        {
+            var late = await Assert.ThrowsAsync<ActorClusterException>(() => counters.UpdateAsync("k", id, _ => [new Counted()]));
+            Assert.Equal(ErrorCodes.NotFound, late.Code);
+        }
+    });
+
+    [Fact]
+    public Task No_user_can_use_up_the_id_of_another_user_s_commit() => WithNodeAsync("", async node =>
+    {
+        using var own = node.Node.CreateClient();
+        await own.Auth.AddUserAsync("root", "secret");
+        await own.Auth.AddUserAsync("shop", "secret");
+        await own.Auth.AddRoleAsync("shop");
+        await own.Auth.GrantRoleAsync("shop", "shop");
+        await own.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "shop/"));
+        await own.Auth.EnableAsync();
+
+        List<bool> repeats = [];
+        foreach (var user in new[] { "shop", "root", "shop", "root" })
+        {
+            using var client = new ActorClusterClient($"Endpoints={node.Node.Settings.Self.Client};User={user};Password=secret");
+            repeats.Add((await client.CommitAsync("r", new AtomicCommit().Put($"{user}/k", ""))).IsRepeat);
+        }
+
+        Assert.Equal([false, false, true, true], repeats);
+    });
+
+    private static NewEvent WithId(int id) =>
+        NewEvent.For("k", new Counted()) with { Headers = new Dictionary<string, string> { ["actorcluster-request"] = $"{id}" } };
+
+    /// <summary>Appends events as release 0.11 did for updates with the IDs from 0 on.</summary>
+    private static async Task AppendEarlierAsync(EventNode node, int count)
+    {
+        foreach (var ids in Enumerable.Range(0, count).Chunk(1000))
+        {
+            await node.Client.Topics.PublishAsync(new EventBatch("counters", [.. ids.Select(WithId)])
+            {
+                ExpectedVersions = new Dictionary<string, long> { ["k"] = ids[0] },
+            });
+        }
+    }
+
+    private static async Task<long> MissingThroughAsync(EventNode node)
+    {
+        var query = new StreamQuery("counters", "k", MaxEvents: 1, MaxBytes: 1) { Requests = ["any"] };
+        return ((StreamPage)(await node.Node.Replica.ReadAsync(query, Consistency.Linearizable, default)).Result!).RequestsMissingThrough;
+    }
+
+    private static async Task WithNodeAsync(string settings, Func<EventNode, Task> test)
+    {
+        var node = new EventNode { MoreSettings = settings };
+        await node.InitializeAsync();
+        try
+        {
+            await test(node);
+        }
+        finally
+        {
+            await node.DisposeAsync();
+        }
+    }
+
+    [Topic("counters")]
+    private sealed record Counted;
+
+    private sealed record Counter(int Count)
+    {
+        public static Counter Create(Counted first) => new(1);
+
+        public Counter Apply(Counted next) => new(Count + 1);
+    }
+}
