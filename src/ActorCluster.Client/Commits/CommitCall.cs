@@ -18,7 +18,8 @@ internal static class CommitCall
         node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation);
 
     /// <summary>Sends a commit that neither a handler nor a workflow makes.</summary>
-    public static async Task<CommitResult> SendAsync(ClusterCalls calls, CommitDraft draft, string? requestId, CancellationToken cancellation)
+    public static async Task<CommitResult> SendAsync(
+        ClusterCalls calls, CommitDraft draft, string? requestId, CancellationToken cancellation)
     {
         var request = draft.ToRequest(calls.Values, draft.CollectHeaders(calls));
         if (requestId is not null)

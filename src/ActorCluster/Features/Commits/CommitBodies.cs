@@ -21,7 +21,9 @@ namespace ActorCluster.Commits;
 /// </summary>
 internal static class CommitBodies
 {
-    /// <summary>Starts without an ID get one. A request ID or an <c>Idempotency-Key</c> decides it, and the latter the events' too.</summary>
+    /// <summary>
+    /// Starts without an ID get one. A request ID or an <c>Idempotency-Key</c> decides it, and the latter the events' too.
+    /// </summary>
     /// <inheritdoc cref="Read" path="/exception"/>
     public static async Task<CommitRequest> ReadAsync(HttpContext context, RequestSettings? limits = null)
     {

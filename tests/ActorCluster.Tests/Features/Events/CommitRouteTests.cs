@@ -27,7 +27,7 @@ public sealed class CommitRouteTests(EventNode node) : IClassFixture<EventNode>
     public async Task A_repeated_request_id_only_acknowledges_its_event()
     {
         const string Writes = """ "requestId": "r", "put": [{"key": "once", "value": 1}], "startWorkflows": [{"name": "flow"}]""";
-        await node.CallAsync(200, "POST held/events", """[{"type": "t", "data": 1}]""");
+        await node.CallAsync(201, "POST held/events", """[{"type": "t", "data": 1}]""");
         var generation = (await node.CallAsync(200, "POST held/groups/g/receive", """{"member": "m"}""")).GetProperty("generation");
         var held = $$"""{"topic": "held", "group": "g", "member": "m", "generation": {{generation}}, "offset": 1, "delivery": 1}""";
         Assert.False(await IsKnownAsync());

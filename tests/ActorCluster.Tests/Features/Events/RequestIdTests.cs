@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
+using ActorCluster.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
@@ -34,7 +35,7 @@ public sealed class RequestIdTests
     {
         await AppendEarlierAsync(node, 1500);
         await node.Client.CommitAsync("agree", new AtomicCommit().Put("k", ""));
-        await node.Client.Topics.PublishAsync(new EventBatch("counters", [WithId(1500)]) { IsUnchecked = true });
+        await node.Client.CommitAsync(new AtomicCommit().Publish(new EventBatch("counters", [WithId(1500)]) { IsUnchecked = true }));
         Assert.Equal(1500, await MissingThroughAsync(node));
         var counters = node.Client.Streams.Of<Counter>();
 
@@ -58,10 +59,12 @@ public sealed class RequestIdTests
         await own.Auth.GrantPermissionAsync("shop", RolePermission.ForPrefix(PermittedAccess.ReadWrite, "shop/"));
         await own.Auth.EnableAsync();
 
+        var endpoint = $"{node.Node.Settings.Self.Client}";
         List<bool> repeats = [];
         foreach (var user in new[] { "shop", "root", "shop", "root" })
         {
-            using var client = new ActorClusterClient($"Endpoints={node.Node.Settings.Self.Client};User={user};Password=secret");
+            var options = new ActorClusterClientOptions { Endpoints = endpoint, User = user, Password = "secret" };
+            using var client = new ActorClusterClient(options);
             repeats.Add((await client.CommitAsync("r", new AtomicCommit().Put($"{user}/k", ""))).IsRepeat);
         }
 
@@ -76,10 +79,10 @@ public sealed class RequestIdTests
     {
         foreach (var ids in Enumerable.Range(0, count).Chunk(1000))
         {
-            await node.Client.Topics.PublishAsync(new EventBatch("counters", [.. ids.Select(WithId)])
+            await node.Client.CommitAsync(new AtomicCommit().Publish(new EventBatch("counters", [.. ids.Select(WithId)])
             {
                 ExpectedVersions = new Dictionary<string, long> { ["k"] = ids[0] },
-            });
+            }));
         }
     }
 

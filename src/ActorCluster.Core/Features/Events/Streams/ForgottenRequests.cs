@@ -9,7 +9,7 @@ namespace ActorCluster.Core.Events.Streams;
 /// </summary>
 internal static class ForgottenRequests
 {
-    /// <summary>Earlier releases kept the requests of so many events. Each forgetting removes at least twice as many expired ones.</summary>
+    /// <summary>Earlier releases kept the requests of so many events. A forgetting removes at least twice as many expired ones.</summary>
     private const int LastEvents = 1000;
 
     /// <summary>Call it before the stream is erased.</summary>
