@@ -64,6 +64,23 @@ public sealed class UnsavedWorkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_handler_fails_with_a_changed_or_removed_entity_but_not_with_one_that_it_has_read()
+    {
+        await StartAsync("scoped");
+        _work = db => db.Add(new Note()).Context.SaveChangesAsync();
+        await HandleAsync(deadLetters: 0);
+
+        _work = db => db.Set<Note>().SingleAsync();
+        await HandleAsync(deadLetters: 0);
+
+        _work = async db => (await db.Set<Note>().SingleAsync()).Text = "changed";
+        await HandleAsync(deadLetters: 1);
+
+        _work = async db => db.Remove(await db.Set<Note>().SingleAsync());
+        await HandleAsync(deadLetters: 2);
+    }
+
+    [Fact]
     public async Task An_activity_fails_with_an_unsaved_entity()
     {
         await StartAsync("scoped");
@@ -113,7 +130,7 @@ public sealed class UnsavedWorkTests : IAsyncLifetime
             };
             services.AddActorClusterService("notes").AddSingleton(this).AddSingleton<ILoggerProvider>(_log).AddOutbox<NoteDb>()
                 .AddHandlerMiddleware<Scripted>()
-                .AddConsumer<Scripted>("notes", consumer => consumer.Group = new() { MaxAttempts = 1 })
+                .AddConsumer<Scripted>("notes", consumer => consumer.Group = new() { MaxAttempts = 1, BlockKey = false })
                 .AddWorkflows(tasks => tasks
                     .AddOrchestratorFunc("flow", context => context.CallActivityAsync(nameof(AddNote)))
                     .AddActivity<AddNote>());
@@ -134,6 +151,8 @@ public sealed class UnsavedWorkTests : IAsyncLifetime
     private sealed class Note
     {
         public int Id { get; set; }
+
+        public string Text { get; set; } = "";
     }
 
     private sealed class Scripted(UnsavedWorkTests test, NoteDb db) : ITopicHandler<Asked>, IHandlerMiddleware

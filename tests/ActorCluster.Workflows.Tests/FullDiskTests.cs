@@ -50,6 +50,30 @@ public sealed class FullDiskTests : Deployments
         Assert.Equal(1, (await Cluster.Keys.GetAsync("paid"))?.Version);
     }
 
+    [Fact]
+    public async Task A_commit_s_next_attempt_lacks_what_the_code_has_added_since_the_call()
+    {
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc("charge", _ => ShowDisk(freeMiB: 10))
+            .AddOrchestratorFunc("flow", async context =>
+            {
+                await context.CallActivityAsync("charge");
+                var commit = new AtomicCommit().PutValue("paid", 5);
+                var committing = context.CommitAsync(commit);
+                commit.PutValue("later", 6);
+                await committing;
+            }));
+        await StartAsync();
+        await AwaitItemAsync("the commit waits for its next attempt", item => item.Kind == WorkKind.Timer);
+
+        ShowDisk(freeMiB: 4000);
+        await Clock.AdvanceAsync(TimeSpan.FromMinutes(5));
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+        Assert.NotNull(await Cluster.Keys.GetAsync("paid"));
+        Assert.Null(await Cluster.Keys.GetAsync("later"));
+    }
+
     [Theory]
     [Long]
     [InlineData(false, OrchestrationRuntimeStatus.Completed)]

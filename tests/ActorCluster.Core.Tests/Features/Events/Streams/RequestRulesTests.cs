@@ -71,9 +71,24 @@ public sealed class RequestRulesTests
         _bus.Do(Request(1));
 
         Assert.Equal((1, 1), (RowsIn(new(236)), RowsIn(new(237))));
-
-        static RememberRequest Request(byte id) => new(new[] { id });
     }
+
+    [Fact]
+    public void An_id_that_is_used_again_before_its_expired_row_is_removed_counts_for_another_week()
+    {
+        for (byte id = 1; id <= 20; id++)
+        {
+            _bus.Do(Request(id));
+        }
+
+        _bus.Now += KeptRequests.KeptMs;
+        Array.ForEach<byte>([20, 21, 22, 23, 24, 25], id => _bus.Do(Request(id)));
+
+        Assert.Equal(RememberRequest.Condition, _bus.Try(Request(20)).Rejection?.Condition);
+        Assert.Equal((6, 6), (RowsIn(new(236)), RowsIn(new(237))));
+    }
+
+    private static RememberRequest Request(byte id) => new(new[] { id });
 
     private void Agree() => _bus.Do(new AgreeOnFormat(LogFormat.Known));
 
