@@ -21,10 +21,16 @@ public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<Pu
     internal static CommitResult Of(P.CommitRequest request, P.CommitResponse response)
     {
         var batches = response.Batches.Select(each => new PublishedBatch(each.FirstOffset, each.LastOffset, each.Duplicates));
-        return new(response.Revision, response.IsRepeat, [.. batches], [.. request.Start.Select(start => start.Id)])
+        return new(response.Revision, response.IsRepeat, [.. batches], [.. SagaIdsOf(request, response)])
         {
-            WorkflowIds = [.. request.StartWorkflows.Select(start => start.Id)],
+            WorkflowIds = [.. WorkflowIdsOf(request, response)],
             Forgotten = [.. response.Forgotten.Select(ForgetResult.Of)],
         };
     }
+
+    internal static IEnumerable<string> SagaIdsOf(P.CommitRequest request, P.CommitResponse response) =>
+        request.HasRequestId ? response.SagaIds : request.Start.Select(start => start.Id);
+
+    internal static IEnumerable<string> WorkflowIdsOf(P.CommitRequest request, P.CommitResponse response) =>
+        request.HasRequestId ? response.WorkflowIds : request.StartWorkflows.Select(start => start.Id);
 }

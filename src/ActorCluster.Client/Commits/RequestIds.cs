@@ -55,6 +55,30 @@ internal sealed class RequestIds
     public static string StartIdOf(string requestId, int index) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{requestId}#{index}")), 0, StartIdBytes).ToLowerInvariant();
 
+    /// <summary>A copy of a commit under the ID that a node gives it. The IDs that follow from the request's ID change with that.</summary>
+    public static CommitRequest WithId(CommitRequest commit, string requestId)
+    {
+        var copy = new CommitRequest(commit) { RequestId = requestId };
+        for (var index = 0; index < copy.Start.Count; index++)
+        {
+            if (copy.Start[index].Id == StartIdOf(commit.RequestId, index))
+            {
+                // The saga of an expired request would otherwise be taken for this one's.
+                (copy.Start[index].Id, copy.Start[index].MustBeNew) = (StartIdOf(requestId, index), true);
+            }
+        }
+
+        for (var index = 0; index < copy.StartWorkflows.Count; index++)
+        {
+            if (copy.StartWorkflows[index].Id == StartIdOf(commit.RequestId, index))
+            {
+                copy.StartWorkflows[index].Id = StartIdOf(requestId, index);
+            }
+        }
+
+        return copy;
+    }
+
     /// <param name="request">Was made of <paramref name="draft"/>.</param>
     /// <param name="draft">Knows which IDs the application has left out.</param>
     /// <param name="requestId">The application's.</param>

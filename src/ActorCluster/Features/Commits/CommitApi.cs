@@ -30,8 +30,8 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
         var response = await commits.CommitAsync(commit, logId: 0, UserOf(context), context.RequestAborted);
         var batches = response.Batches.Select(each =>
             new PublishedReply(each.FirstOffset, each.LastOffset, each.Duplicates, each.Offsets.Count > 0 ? each.Offsets : null));
-        var sagaIds = commit.Start.Select(start => start.Id);
-        var workflowIds = commit.StartWorkflows.Select(start => start.Id);
+        var sagaIds = Client.CommitResult.SagaIdsOf(commit, response);
+        var workflowIds = Client.CommitResult.WorkflowIdsOf(commit, response);
         var forgotten = commit.Forget.Count == 0 ? null : response.Forgotten.Select(Client.ForgetResult.Of);
         var reply = new CommitReply(response.Revision, response.IsRepeat, batches, sagaIds, workflowIds, forgotten);
         await HttpReplies.WriteAsync(context, reply);

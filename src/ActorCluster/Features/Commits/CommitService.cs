@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Admission;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Streams;
@@ -36,15 +37,22 @@ internal sealed class CommitService(
     public async Task<CommitResponse> CommitAsync(CommitRequest commit, ulong logId, string? user, CancellationToken cancellation)
     {
         checks.Check(commit);
-        if (commit.HasRequestId)
+        if (!commit.HasRequestId)
         {
-            commit = new(commit) { RequestId = Convert.ToHexStringLower(StreamRequests.HashOf(topic: "", user ?? "", commit.RequestId)) };
-            if (commit.Equals(new() { RequestId = commit.RequestId }))
-            {
-                return await LookUpAsync(commit.RequestId, cancellation);
-            }
+            return await ApplyAsync(commit, logId, cancellation);
         }
 
+        commit = RequestIds.WithId(commit, Convert.ToHexStringLower(StreamRequests.HashOf(topic: "", user ?? "", commit.RequestId)));
+        var response = commit.Equals(new() { RequestId = commit.RequestId })
+            ? await LookUpAsync(commit.RequestId, cancellation)
+            : await ApplyAsync(commit, logId, cancellation);
+        response.SagaIds.Add(commit.Start.Select(start => start.Id));
+        response.WorkflowIds.Add(commit.StartWorkflows.Select(start => start.Id));
+        return response;
+    }
+
+    private async Task<CommitResponse> ApplyAsync(CommitRequest commit, ulong logId, CancellationToken cancellation)
+    {
         var answer = await SubmitAsync(CommitChecks.Complete(commit, logId, Traces.Current), cancellation);
         if (answer.Failure?.Condition != RememberRequest.Condition)
         {
@@ -53,7 +61,7 @@ internal sealed class CommitService(
 
         var repeat = commit.Acknowledge is null
             ? new() { Revision = answer.Revision }
-            : await CommitAsync(new() { Acknowledge = commit.Acknowledge }, logId, user, cancellation);
+            : await ApplyAsync(new() { Acknowledge = commit.Acknowledge }, logId, cancellation);
         repeat.IsRepeat = true;
         repeat.Batches.Add(commit.Publish.Select(batch => new PublishResponse { Duplicates = batch.Events.Count }));
         repeat.Forgotten.Add(commit.Forget.Select(_ => new Forgotten()));

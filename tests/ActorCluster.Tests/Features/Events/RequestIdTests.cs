@@ -1,15 +1,21 @@
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
+using ActorCluster.Testing;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
 /// <summary>Request IDs across log formats and users.</summary>
-public sealed class RequestIdTests
+public sealed class RequestIdTests : IDisposable
 {
+    private readonly string _saga = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(_saga);
+
     [Theory]
     [InlineData("", 3, false)]
     [InlineData("", 25_000, true)]
@@ -70,6 +76,65 @@ public sealed class RequestIdTests
 
         Assert.Equal([false, false, true, true], repeats);
     });
+
+    [Fact]
+    public async Task Two_users_with_one_id_start_their_own_instances_and_a_repeat_names_them_again()
+    {
+        await WithNodeAsync(await DefineSagaAsync(), async node =>
+        {
+            using var own = node.Node.CreateClient();
+            await own.Auth.AddUserAsync("root", "secret");
+            await own.Auth.AddUserAsync("ann", "secret");
+            await own.Auth.GrantRoleAsync("ann", "root");
+            await own.Auth.EnableAsync();
+
+            var first = await StartAsync(node, "root");
+            var other = await StartAsync(node, "ann");
+
+            Assert.Empty(first.Intersect(other));
+            Assert.Equal(other, await StartAsync(node, "ann"));
+        });
+
+        // The route's commit is a repeat of the client's. The result has the saga's ID and the workflow's.
+        static async Task<string[]> StartAsync(EventNode node, string user)
+        {
+            var endpoint = $"{node.Node.Settings.Self.Client}";
+            var options = new ActorClusterClientOptions { Endpoints = endpoint, User = user, Password = "secret" };
+            using var client = new ActorClusterClient(options);
+            var result = await client.CommitAsync("r", new AtomicCommit().StartSaga("wait").StartWorkflow("flow"));
+
+            var login = await node.CallAsync(200, "POST /v3/auth/authenticate", $$"""{"name": "{{user}}", "password": "secret"}""");
+            var token = $"Authorization: {login.GetProperty("token")}";
+            const string Body = """{"requestId": "r", "start": [{"definition": "wait"}], "startWorkflows": [{"name": "flow"}]}""";
+            var repeat = await node.CallAsync(200, "POST /v1/commit", Body, token);
+            string[] ids = [.. result.SagaIds, .. result.WorkflowIds];
+            Assert.Equal(ids, new[] { $"{repeat.GetProperty("sagaIds")[0]}", $"{repeat.GetProperty("workflowIds")[0]}" });
+            await node.CallAsync(200, $"GET /v1/sagas/{ids[0]}", body: null, token);
+            await node.CallAsync(200, $"GET /v1/workflows/{ids[1]}", body: null, token);
+            return ids;
+        }
+    }
+
+    [Fact]
+    public async Task A_commit_with_an_expired_id_does_not_take_the_earlier_saga_for_its_own()
+    {
+        var settings = await DefineSagaAsync();
+        await using var host = await ActorClusterTestHost.StartAsync(services =>
+            services.AddActorCluster(node => node.Hocon = $"actorcluster.{settings}"));
+        await StartAsync();
+        await host.Clock.AdvanceAsync(TimeSpan.FromDays(8));
+
+        Assert.Equal(ErrorCodes.Conflict, (await Assert.ThrowsAsync<ActorClusterException>(StartAsync)).Code);
+
+        Task StartAsync() => host.Cluster.CommitAsync("r", new AtomicCommit().StartSaga("wait"));
+    }
+
+    /// <returns>The node's setting.</returns>
+    private async Task<string> DefineSagaAsync()
+    {
+        await File.WriteAllTextAsync(_saga, """{"name": "wait", "steps": [{"name": "w", "signal": "go"}]}""");
+        return $"sagas.definitions = [{JsonSerializer.Serialize(_saga)}]";
+    }
 
     private static NewEvent WithId(int id) =>
         NewEvent.For("k", new Counted()) with { Headers = new Dictionary<string, string> { ["actorcluster-request"] = $"{id}" } };
