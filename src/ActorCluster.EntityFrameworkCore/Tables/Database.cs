@@ -85,19 +85,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
             return found;
         }
 
-        try
-        {
-            await db.InsertAsync(added, cancellation).ConfigureAwait(false);
-            return added;
-        }
-        catch (DbUpdateException)
-        {
-            if (await query.SingleOrDefaultAsync(cancellation).ConfigureAwait(false) is { } winner)
-            {
-                return winner;
-            }
-
-            throw;
-        }
+        await db.InsertIfMissingAsync(added, query, cancellation).ConfigureAwait(false);
+        return await query.SingleAsync(cancellation).ConfigureAwait(false);
     });
 }

@@ -16,6 +16,8 @@ internal sealed class TenantRows(DbContext db, string space, long tenant)
         Task<bool> HasRowsAsync(DbContext db, string space, CancellationToken cancellation);
     }
 
+    private IQueryable<ProjectionRow> Claim => db.Rows<ProjectionRow>().Where(row => row.Name == _marker);
+
     /// <returns>The entities that still have an earlier tenant's rows. If there are none, the tables are this tenant's.</returns>
     public async Task<List<string>> TryClaimAsync(CancellationToken cancellation)
     {
@@ -43,23 +45,11 @@ internal sealed class TenantRows(DbContext db, string space, long tenant)
         return await IsClaimedAsync(cancellation).ConfigureAwait(false) ? [] : occupied;
     }
 
-    public async Task ClaimAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await db.InsertDirectlyAsync(new ProjectionRow { Name = _marker }, cancellation).ConfigureAwait(false);
-        }
-        catch (DbUpdateException)
-        {
-            if (!await IsClaimedAsync(cancellation).ConfigureAwait(false))
-            {
-                throw;
-            }
-        }
-    }
+    public Task ClaimAsync(CancellationToken cancellation) =>
+        db.InsertIfMissingAsync(new ProjectionRow { Name = _marker }, Claim, cancellation);
 
     private async Task<bool> IsClaimedAsync(CancellationToken cancellation) =>
-        tenant == 0 || await db.Rows<ProjectionRow>().AnyAsync(row => row.Name == _marker, cancellation).ConfigureAwait(false);
+        tenant == 0 || await Claim.AnyAsync(cancellation).ConfigureAwait(false);
 
     private sealed class Table<T>(IEntityType entity) : ITable
         where T : class
