@@ -44,8 +44,11 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(optio
         return Database.SqlQueryRaw<int>(sql).SingleAsync();
     }
 
-    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
         modelBuilder.AddActorClusterTables().Entity<Invoice>().SharedBySpaces();
+        modelBuilder.Entity<Sales>().SharedBySpaces();
+    }
 
     private sealed class RetryTimeouts(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, 3, TimeSpan.Zero)
     {

@@ -137,10 +137,13 @@ public sealed class StuckWorkflowTests : IAsyncLifetime
             "the warning goes", () => !_node.Node.Replica.Status().Warnings.Any(each => each.Contains("keeps retrying")));
 
         await _node.Node.AddUserAsync("clerk", TestUsers.Permission("readwrite +workflows/Job"));
+        await _node.Node.AddUserAsync("monitor", TestUsers.Permission("read +metrics"));
         await _node.Node.EnableAuthAsync();
         await File.WriteAllTextAsync(Path.Combine(_node.Folder, "password"), TestUsers.Password);
-        _options = ["--user", "clerk", "--password-file", Path.Combine(_node.Folder, "password")];
+        _options = ["--user", "monitor", "--password-file", Path.Combine(_node.Folder, "password")];
         await WarnsAsync("no connected worker offers some work");
+        _options[1] = "clerk";
+        await WarnsAsync("needs read permission for '+metrics'");
         Assert.Contains("locked by another instance", await OutputAsync("show", "locked"));
         Assert.Contains("permission", (await RunAsync("entity", "@account@7")).Error);
         Assert.Contains("permission", (await RunAsync("terminate", "--name", "Job")).Error);

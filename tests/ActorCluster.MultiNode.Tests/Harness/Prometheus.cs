@@ -14,7 +14,7 @@ internal sealed class Prometheus : IAsyncDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly ChildProgram _program;
 
-    private Prometheus(string global, string[] targets)
+    private Prometheus(string global, string[] targets, string login = "")
     {
         var file = Path.Combine(_folder.FullName, "prometheus.yml");
         File.WriteAllText(file, $$"""
@@ -22,6 +22,7 @@ internal sealed class Prometheus : IAsyncDisposable
             rule_files: [{{JsonSerializer.Serialize(Path.GetFullPath(Manual.PathOf("operations/alerts.yml")))}}]
             scrape_configs:
               - job_name: actorcluster
+                {{login}}
                 static_configs:
                   - targets: {{JsonSerializer.Serialize(targets)}}
             """);
@@ -32,11 +33,17 @@ internal sealed class Prometheus : IAsyncDisposable
     /// <summary>The time within which an alert about a service must fire, and end.</summary>
     public static TimeSpan Promised { get; } = TimeSpan.FromSeconds(90);
 
+    private static string IntervalsOfProduction =>
+        File.ReadLines(Manual.PathOf("production.md")).SkipWhile(line => line != "```yaml prometheus.yml").ElementAt(1);
+
     public static Prometheus ScrapingEachSecond(string target) => new("global: { scrape_interval: 1s }", [target]);
 
     /// <summary>Has the intervals of the production page.</summary>
-    public static Prometheus AsInProduction(params string[] targets) =>
-        new(File.ReadLines(Manual.PathOf("production.md")).SkipWhile(line => line != "```yaml prometheus.yml").ElementAt(1), targets);
+    public static Prometheus AsInProduction(params string[] targets) => new(IntervalsOfProduction, targets);
+
+    /// <summary>The same for a node with logins.</summary>
+    public static Prometheus AsInProductionWithLogin(string target, string user, string password) =>
+        new(IntervalsOfProduction, [target], $"basic_auth: {{ username: {user}, password: {password} }}");
 
     public Task WhenReadyAsync() => _program.WhenPrintedAsync("Server is ready");
 

@@ -64,7 +64,8 @@ public sealed class ManyTenantsTests(ITestOutputHelper output) : IAsyncLifetime
             await _shop.AssertBooksAsync(tenant);
         }
 
-        Assert.Null(await _shop.Cluster.Topics.GetAsync("orders") ?? await _shop.Cluster.Topics.GetAsync("ledger"));
+        var ofDefault = _shop.Cluster.InSpace("default").Topics;
+        Assert.Null(await ofDefault.GetAsync("orders") ?? await ofDefault.GetAsync("ledger"));
         await Eventually.HoldsAsync("the application is healthy", async () => await _shop.ProblemsAsync() == "");
     }
 

@@ -43,6 +43,10 @@ public sealed class PutAsideTests
         await node.StopAsync();
         File.Move($"{journal}.earlier", journal, overwrite: true);
         File.Delete(Path.Combine(node.Folder, "n1", "sql-promises"));
+        await node.StartAsync();
+        await Assert.ThrowsAsync<ReadUnavailableException>(() => node.Node.WhenServing.WaitAsync(ServedNode.Patience));
+        await node.StopAsync();
+        await MemberCommands.ToolAsync(0, "loss", "accept", "--data", node.Folder);
 
         await node.StartAsync();
         await node.Node.WhenServing.WaitAsync(ServedNode.Patience);

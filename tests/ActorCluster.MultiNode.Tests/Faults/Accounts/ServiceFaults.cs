@@ -98,7 +98,7 @@ internal sealed class ServiceFaults(FaultCluster cluster, AccountDeployment depl
 
     private async Task AddUsersAsync()
     {
-        string[] prefixes = ["+workflows/", "+topics/", "+groups/", "actorcluster/", "transfers/"];
+        string[] prefixes = ["+workflows/", "+topics/", "+groups/", "+services/", "actorcluster/", "transfers/"];
         await _root.Auth.AddUserAsync("root", AccountDeployment.Password);
         foreach (var name in AccountDeployment.Names)
         {

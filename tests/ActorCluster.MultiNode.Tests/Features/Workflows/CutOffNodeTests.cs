@@ -4,7 +4,10 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Workflows;
 
-/// <summary>A member whose only peer has stopped stands for the cut-off node, and a cluster of one for the majority.</summary>
+/// <summary>
+/// A member whose only peer has stopped stands for the cut-off node, and a cluster of one for the majority. That is a restored copy,
+/// because a client refuses an unrelated cluster.
+/// </summary>
 [Long]
 public sealed class CutOffNodeTests
 {
@@ -15,9 +18,14 @@ public sealed class CutOffNodeTests
         var settings = ServedNode.Member("n1") + ServedNode.Member("n2") + "actorcluster.workflows.worker-timeout = 1h";
         await using var cutOff = new ServedNode("n1", settings);
         await using var peer = new ServedNode("n2", settings);
-        await using var majority = await ServedNode.AloneAsync();
+        await using var majority = new ServedNode("n1", ServedNode.Member("n1"));
         await Task.WhenAll(cutOff.StartAsync(), peer.StartAsync());
         await cutOff.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        var backup = Path.Combine(cutOff.Folder, "copy.backup");
+        await MemberCommands.ToolAsync(0, "snapshot", "save", backup, "--endpoints", cutOff.Client);
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", "--resume", backup, "--data", majority.Folder);
+        await majority.StartAsync();
+        await majority.Node.WhenServing.WaitAsync(ServedNode.Patience);
         await using var workflows = await StuckWorkflows.StartAsync($"{cutOff.Client},{majority.Client}");
         await Eventually.HoldsAsync("the worker is at its first node", () => HasWorkerAsync(cutOff));
 

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Nodes;
 using Xunit;
@@ -22,6 +23,8 @@ public sealed class OtherClusterSpec
             actorcluster.members.n1 { client = "{{node.Client}}", http = "{{node.Http}}", remoting = "{{node.Remoting}}" }
             """);
 
+        // As 'init' does on a machine of its own. Here it would refuse, because the other members have their folders beside this one.
+        new CreationPermit(folder).Grant();
         node.Start();
         Assert.Equal(4, await node.WhenEndedAsync());
         Assert.Contains(node.Output, line => line.Contains("n1 has just created a cluster of its own", StringComparison.Ordinal));

@@ -83,7 +83,7 @@ public sealed class PausedCopyTests : IAsyncLifetime
     [Long]
     public async Task A_step_that_a_pause_has_cancelled_runs_again_after_it()
     {
-        await Cluster.CommitAsync(new AtomicCommit().StartSaga("slow"));
+        await Cluster.InSpace("default").CommitAsync(new AtomicCommit().StartSaga("slow"));
         await Eventually.HoldsAsync("the step runs", () => _done.Contains("hangs"));
 
         await Cluster.Spaces.PauseAsync("default");

@@ -16,6 +16,8 @@ public sealed class ShopDeployment : IAsyncLifetime
     public const string Service = "orders";
     public const string WorkflowPrefix = "+workflows/";
 
+    private const string Monitor = "prometheus";
+
     internal static readonly string[] Permissions =
         [WorkflowPrefix, "+topics/orders", "+groups/orders/payments", "actorcluster/projections/"];
 
@@ -92,7 +94,7 @@ public sealed class ShopDeployment : IAsyncLifetime
         Database = _postgres.NewDatabase();
         var pooler = Own(new PgBouncer(Database));
         Node = Own(await ServedNode.AloneAsync("actorcluster.auth.bcrypt-cost = 4"));
-        Prometheus = Own(Prometheus.AsInProduction(Node.Http));
+        Prometheus = Own(Prometheus.AsInProductionWithLogin(Node.Http, Monitor, ShopInstance.Password));
         Root = Own(new ActorClusterClient(new ActorClusterClientOptions
         {
             Endpoints = Node.Client,
@@ -103,9 +105,10 @@ public sealed class ShopDeployment : IAsyncLifetime
         await Root.Auth.AddUserAsync("root", ShopInstance.Password);
         foreach (var instance in Instances)
         {
-            await Root.AddServiceUserAsync(instance.Name, ShopInstance.Password, Permissions);
+            await Root.AddServiceUserAsync(instance.Name, ShopInstance.Password, [.. Permissions, $"+services/{Service}"]);
         }
 
+        await Root.AddServiceUserAsync(Monitor, ShopInstance.Password, ["+metrics"]);
         await Root.Auth.EnableAsync();
         await Task.WhenAll(pooler.WhenReadyAsync(), Prometheus.WhenReadyAsync());
     }
