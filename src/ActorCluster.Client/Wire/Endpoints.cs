@@ -13,6 +13,14 @@ internal static class Endpoints
     /// <exception cref="FormatException">There is none, or one is neither host:port nor a URL.</exception>
     public static IReadOnlyList<string> Parse(string list)
     {
+        if (list.Contains('='))
+        {
+            // The text may have a password.
+            throw new FormatException(
+                "the endpoints look like a connection string: give only addresses, such as n1:2379,n2:2379. In C#, "
+                + "ActorClusterClientOptions has the other settings, and AddActorClusterClient takes a connection string");
+        }
+
         var endpoints = list.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         Array.ForEach(endpoints, endpoint => ToUri(endpoint));
         return endpoints.Length > 0 ? endpoints : throw new FormatException($"there is no endpoint in '{list}': give host:port");
