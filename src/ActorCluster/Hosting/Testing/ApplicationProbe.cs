@@ -68,7 +68,7 @@ internal sealed class ApplicationProbe(IReplica replica, QueryService queries, I
     private async Task<IEnumerable<string>> FindStuckWorkflowsAsync(WorkSurvey survey)
     {
         var ages = await AskAsync<WorkAges>(survey, new WorkAgesQuery());
-        var isUnserved = survey.ExpectsWorker && ages.Queues.Any(queue => queue.IsUnserved);
+        var isUnserved = survey is { ExpectsWorker: true, AllowsUnserved: false } && ages.Queues.Any(queue => queue.IsUnserved);
         if (ages.Parked + ages.Mismatched + ages.Stalled == 0 && !isUnserved)
         {
             return [];

@@ -23,7 +23,12 @@ public sealed class ClusterTestClock
     private readonly HashSet<string> _blocked = [];
     private Dictionary<string, long> _unfinishedSince = [];
 
-    internal ClusterTestClock(TestTime time, IServiceProvider services) => (_time, _services) = (time, services);
+    internal ClusterTestClock(TestTime time, IServiceProvider services)
+    {
+        _time = time;
+        _services = services;
+        Instances = new(services);
+    }
 
     /// <summary>The current time of the node and the application.</summary>
     public DateTimeOffset Now => _time.GetUtcNow();
@@ -46,6 +51,8 @@ public sealed class ClusterTestClock
     /// </summary>
     public bool AllowsFailures { get; set; }
 
+    internal ClockedInstances Instances { get; }
+
     /// <summary>Waits until sagas, workflows, consumers, webhooks and read models of topics have done all work that is due now.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task SettleAsync(CancellationToken cancellationToken = default) => AdvanceAsync(TimeSpan.Zero, cancellationToken);
@@ -59,7 +66,7 @@ public sealed class ClusterTestClock
     public async Task SettleTablesAsync(CancellationToken cancellationToken = default)
     {
         await SettleAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var tables in _services.GetServices<HostedTables>().DistinctBy(each => each.Context))
+        foreach (var tables in Instances.All.SelectMany(instance => instance.GetServices<HostedTables>().DistinctBy(each => each.Context)))
         {
             await tables.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -114,12 +121,12 @@ public sealed class ClusterTestClock
     /// <returns>When the node next has work.</returns>
     private async Task<DateTimeOffset> SettleAsync(ClusterNode node, CancellationToken cancellation, bool isLast = false)
     {
-        var served = _services.GetService<ServedSpaces>();
+        var served = Instances.Each<ServedSpaces>().ToList();
         for (var quiet = 0; ;)
         {
             await WakeSpacesAsync(node.Spaces);
-            await (served?.RefreshAsync() ?? Task.CompletedTask);
-            var jobs = (served?.Runners ?? []).ToLookup(runner => runner.Space);
+            await Task.WhenAll(served.Select(each => each.RefreshAsync()));
+            var jobs = served.SelectMany(each => each.Runners).ToLookup(runner => runner.Space);
             var surveys = await Task.WhenAll(node.Probes.Select(
                 probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], isLast, cancellation)));
             if (MustWaitFor([.. surveys.SelectMany(survey => survey.UnfinishedInSpace)], node.System.Log))
@@ -162,12 +169,13 @@ public sealed class ClusterTestClock
     private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, bool isLast, CancellationToken cancellation)
     {
         var starting = jobs.FindAll(runner => runner.IsWaiting);
-        var own = probe.Space is null ? _services.GetService<HostedConsumers>()?.All : null;
+        var own = probe.Space is null ? Instances.Each<HostedConsumers>().SelectMany(each => each.All) : [];
         var ofSpace = jobs.Select(runner => runner.Job).OfType<ConsumerJob>().Select(job => job.Consumer);
-        var hasOwnWorker = probe.Space is null && _services.GetService<HostedWorker>() is not null;
-        var survey = new WorkSurvey(probe.Space, _time, [.. own ?? [], .. ofSpace], cancellation)
+        var hasOwnWorker = probe.Space is null && Instances.Each<HostedWorker>().Any();
+        var survey = new WorkSurvey(probe.Space, _time, [.. own, .. ofSpace], cancellation)
         {
             ExpectsWorker = hasOwnWorker || jobs.Exists(runner => runner.Definition.IsWorker),
+            AllowsUnserved = Instances.IsWorkerStopped,
             FindsStuck = isLast && !AllowsStuckWorkflows,
             FindsFailures = isLast && !AllowsFailures,
         };

@@ -16,6 +16,9 @@ internal sealed class WorkSurvey(string? space, TestTime time, IReadOnlyList<Top
     /// <summary>Whether the host has a workflow worker, whose work would otherwise look as if it waited for another program.</summary>
     public bool ExpectsWorker { get; init; }
 
+    /// <summary>Whether a step may lack a worker, because the test has stopped a service.</summary>
+    public bool AllowsUnserved { get; init; }
+
     /// <summary>Whether a pass that finds no unfinished work also fills in <see cref="Stuck"/>.</summary>
     public bool FindsStuck { get; init; }
 
