@@ -306,7 +306,7 @@ public static class DbContextServices
         NeededPermissions.Add(services, (_, needs) =>
         {
             needs.ForWork(PermittedAccess.ReadWrite, $"+topics/{MarkerTopic.Prefix}*", spaces);
-            needs.ForWork(PermittedAccess.Write, $"+manage/{MarkerTopic.Prefix}*", spaces);
+            needs.ForWork(PermittedAccess.Write, $"+manage/{MarkerTopic.Prefix}*", spaces, isRequired: false);
         });
         if (spaces is { OnlyName: null })
         {

@@ -84,8 +84,8 @@ public static class WorkflowServices
             });
             ContractBuilder.Add(
                 services, (host, contract) => new TaskContracts(host, contract, WorkerSpaces.In(services)?.Pattern).DescribeAsync());
-            NeededPermissions.Add(
-                services, (_, needs) => needs.ForWork(PermittedAccess.ReadWrite, "+workflows/*", WorkerSpaces.In(services)?.Pattern));
+            NeededPermissions.Add(services, (_, needs) =>
+                needs.ForWork(PermittedAccess.ReadWrite, "+workflows/*", WorkerSpaces.In(services)?.Pattern, isRequired: false));
         }
 
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
@@ -170,7 +170,7 @@ public static class WorkflowServices
     /// <returns>The client's builder, for the SDK's options such as the default version.</returns>
     public static IDurableTaskClientBuilder AddWorkflowClient(this IServiceCollection services)
     {
-        NeededPermissions.Add(services, (_, needs) => needs.ForCalls(PermittedAccess.ReadWrite, "+workflows/*"));
+        NeededPermissions.Add(services, (_, needs) => needs.ForCalls(PermittedAccess.ReadWrite, "+workflows/*", required: null));
         services.TryAddSingleton<ClusterChannel>();
         services.TryAddSingleton<IForeignFailures, ClientFailures>();
         var client = services.AddDurableTaskClient().UseGrpc();

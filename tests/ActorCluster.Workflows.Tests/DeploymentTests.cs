@@ -153,6 +153,22 @@ public sealed class DeploymentTests : Deployments
         Assert.Equal("second", (await EndAsync()).ReadOutputAs<string>());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failure_counts_while_the_host_is_stopping_and_the_drain_has_not_begun(bool isHttpTimeout)
+    {
+        var call = new TaskCompletionSource();
+        var first = await DeployAsync(Job("first", _ => call.Task));
+        await StartAsync();
+        await Eventually.HoldsAsync("it runs", () => !Done.IsEmpty);
+
+        first.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        call.SetException(isHttpTimeout ? new TaskCanceledException("late", new TimeoutException()) : new IOException("declined"));
+
+        Assert.Equal((OrchestrationRuntimeStatus.Failed, "first"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
+
     private Action<DurableTaskRegistry> Job(string worker, Func<TaskActivityContext, Task> work) => tasks => tasks
         .AddOrchestratorFunc("flow", context => context.CallActivityAsync<string>("work"))
         .AddActivityFunc("work", async context =>

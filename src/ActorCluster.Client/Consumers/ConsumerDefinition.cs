@@ -11,7 +11,7 @@ internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsu
     public required Type Handler { get; init; }
 
     /// <summary>Throws if the handler or its middleware needs a service that is not registered.</summary>
-    public required Action<IServiceProvider> EnsureServices { get; init; }
+    public required Func<IServiceProvider, Task> EnsureServicesAsync { get; init; }
 
     /// <summary>Makes a call on a handler that has the services of a scope.</summary>
     public required Func<IServiceProvider, Func<object, Task>, Task> UseHandlerAsync { get; init; }

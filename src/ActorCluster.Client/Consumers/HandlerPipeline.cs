@@ -3,10 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>One call of <c>AddHandlerMiddleware</c>.</summary>
-/// <param name="EnsureServices">Throws if the middleware needs a service that is not registered.</param>
+/// <param name="EnsureServicesAsync">Throws if the middleware needs a service that is not registered.</param>
 /// <param name="UseAsync">Makes a call on a middleware that has the services of a scope.</param>
 internal sealed record MiddlewareDefinition(
-    Action<IServiceProvider> EnsureServices, Func<IServiceProvider, Func<IHandlerMiddleware, Task>, Task> UseAsync);
+    Func<IServiceProvider, Task> EnsureServicesAsync, Func<IServiceProvider, Func<IHandlerMiddleware, Task>, Task> UseAsync);
 
 /// <summary>
 /// One run of a handler inside a new scope and the host's middleware. Each of them is constructed only when it is reached.

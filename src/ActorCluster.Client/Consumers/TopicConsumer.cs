@@ -188,7 +188,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
             return;
         }
 
-        definition.EnsureServices(services);
+        await definition.EnsureServicesAsync(services).ConfigureAwait(false);
         foreach (var type in definition.Methods.Classes)
         {
             cluster.Client?.Calls.Values.Check(type);

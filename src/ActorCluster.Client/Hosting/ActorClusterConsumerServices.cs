@@ -89,10 +89,13 @@ public static class ActorClusterConsumerServices
         {
             Spaces = spaces,
             Handler = typeof(THandler),
-            EnsureServices = host =>
+            EnsureServicesAsync = async host =>
             {
-                ScopedInstance.EnsureServicesOf<THandler>(host);
-                host.GetServices<MiddlewareDefinition>().ToList().ForEach(middleware => middleware.EnsureServices(host));
+                await ScopedInstance.EnsureCreatableAsync<THandler>(host).ConfigureAwait(false);
+                foreach (var middleware in host.GetServices<MiddlewareDefinition>())
+                {
+                    await middleware.EnsureServicesAsync(host).ConfigureAwait(false);
+                }
             },
             UseHandlerAsync = ScopedInstance.UseInScopeAsync<THandler>,
         };
@@ -104,17 +107,16 @@ public static class ActorClusterConsumerServices
             });
         }
 
-        CheckedPart.Add(services, host =>
+        CheckedPart.Add(services, _ =>
         {
-            definition.EnsureServices(host);
             var subject = $"{group} of {topic}";
             return [new(CheckStage.Handlers, subject, spaces, run => EventCheck.RunAsync(run, subject, definition))];
         });
         ContractBuilder.Add(services, (_, contract) => contract.Names.Add(new(ServedName.Group, group, topic) { Spaces = spaces }));
         NeededPermissions.Add(services, (_, needs) =>
         {
-            needs.ForWork(PermittedAccess.Read, $"+topics/{topic}", spaces);
-            needs.ForWork(PermittedAccess.ReadWrite, $"+groups/{topic}/{group}", spaces);
+            needs.ForWork(PermittedAccess.Read, $"+topics/{topic}", spaces, isRequired: false);
+            needs.ForWork(PermittedAccess.ReadWrite, $"+groups/{topic}/{group}", spaces, isRequired: false);
         });
         return services.AddSingleton(definition);
     }
@@ -123,7 +125,7 @@ public static class ActorClusterConsumerServices
     /// <typeparam name="TMiddleware">Needs no registration. Each run of a handler gets a new one.</typeparam>
     public static IServiceCollection AddHandlerMiddleware<TMiddleware>(this IServiceCollection services)
         where TMiddleware : class, IHandlerMiddleware => services.AddSingleton(
-            new MiddlewareDefinition(ScopedInstance.EnsureServicesOf<TMiddleware>, ScopedInstance.UseInScopeAsync<TMiddleware>));
+            new MiddlewareDefinition(ScopedInstance.EnsureCreatableAsync<TMiddleware>, ScopedInstance.UseInScopeAsync<TMiddleware>));
 
     private static IHandlerMethods MethodsOf(Type handler, string topic, TopicConsumerOptions options, IServiceCollection services)
     {

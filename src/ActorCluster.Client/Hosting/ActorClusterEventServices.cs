@@ -22,7 +22,8 @@ public static class ActorClusterEventServices
     {
         var topic = DeclaredTopic.Of(typeof(TEvents));
         DeclarationChecks.Add(services, topic, topic?.Mistakes ?? [DeclaredTopic.NotDeclared(typeof(TEvents))]);
-        NeededPermissions.Add(services, (_, needs) => needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic?.Name}"));
+        NeededPermissions.Add(services, (_, needs) =>
+            needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic?.Name}", required: PermittedAccess.Write));
         return services;
     }
 
@@ -60,8 +61,8 @@ public static class ActorClusterEventServices
             CheckedPart.Add(services, _ => [part]);
             NeededPermissions.Add(services, (_, needs) =>
             {
-                needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic}");
-                needs.ForCalls(PermittedAccess.Write, $"+erasures/{topic}");
+                needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic}", required: PermittedAccess.Read);
+                needs.ForCalls(PermittedAccess.Write, $"+erasures/{topic}", required: null);
             });
         }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Services;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,11 +14,22 @@ internal static class HostValidation
     /// <exception cref="AggregateException">Several fail.</exception>
     public static void ValidateOptions(IServiceProvider services) => services.GetService<IStartupValidator>()?.Validate();
 
+    /// <exception cref="InvalidOperationException">The order of the host's stop, an event or a handler has a mistake.</exception>
+    public static async Task ValidateRegistrationsAsync(IServiceProvider services)
+    {
+        services.GetService<ShutdownSequence>()?.Validate();
+        await new DeclarationChecks(services).StartingAsync(CancellationToken.None).ConfigureAwait(false);
+        foreach (var consumer in services.GetServices<ConsumerDefinition>())
+        {
+            await consumer.EnsureServicesAsync(services).ConfigureAwait(false);
+        }
+    }
+
     /// <returns>See <see cref="ServiceContract.PrepareApprovalAsync"/>; null if the service has no contract.</returns>
-    /// <exception cref="InvalidOperationException">An event, an activity or a database context has a mistake.</exception>
+    /// <exception cref="InvalidOperationException">A registration, an activity or a database context has a mistake.</exception>
     public static async Task<Action<IReadOnlyDictionary<string, string>>?> ValidateWorkAsync(IServiceProvider services)
     {
-        await new DeclarationChecks(services).StartingAsync(CancellationToken.None).ConfigureAwait(false);
+        await ValidateRegistrationsAsync(services).ConfigureAwait(false);
         foreach (var work in services.GetServices<IHostedWork>())
         {
             await work.ValidateAsync().ConfigureAwait(false);

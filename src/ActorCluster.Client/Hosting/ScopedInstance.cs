@@ -1,6 +1,7 @@
 using System.Reflection;
 using ActorCluster.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Hosting;
 
@@ -67,6 +68,47 @@ internal static class ScopedInstance
             && !parameter.IsDefined(typeof(FromKeyedServicesAttribute))
             && !registered.IsService(parameter.ParameterType);
     }
+
+    /// <summary>The same for the services that those services need. It makes one instance, and calls none of its methods.</summary>
+    /// <exception cref="InvalidOperationException">The container cannot make the class.</exception>
+    public static async Task EnsureCreatableAsync<T>(IServiceProvider services)
+        where T : class
+    {
+        EnsureServicesOf<T>(services);
+        if (await FindMissingAsync(services, typeof(T).Name, scope => UseInScopeAsync<T>(scope, _ => Task.CompletedTask))
+            .ConfigureAwait(false) is { } problem)
+        {
+            throw new InvalidOperationException(problem);
+        }
+    }
+
+    /// <summary>Makes something once, in a scope of its own. Only a failure of the container itself counts.</summary>
+    /// <returns>Why it cannot be made; null if no registration is known to be missing.</returns>
+    public static async Task<string?> FindMissingAsync(IServiceProvider services, string subject, Func<IServiceProvider, Task> create)
+    {
+        try
+        {
+            var scope = services.CreateAsyncScope();
+            await using var disposing = scope.ConfigureAwait(false);
+            await create(scope.ServiceProvider).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException missing) when (IsOfContainer(missing))
+        {
+            var lacksStore = missing.Message.Contains(typeof(IAggregateStore<>).Name, StringComparison.Ordinal);
+            return $"{subject} cannot run: {missing.Message}{(lacksStore ? " AddAggregate<T>() adds a store." : "")}";
+        }
+        catch (Exception other) when (other is not OutOfMemoryException)
+        {
+            // A constructor may need what only an attempt has, such as its tenant's space, or a system that is down now.
+            services.GetService<ILoggerFactory>()?.CreateLogger(typeof(ScopedInstance))
+                .LogDebug(other, "The services of {Subject} cannot be checked at the start", subject);
+        }
+
+        return null;
+    }
+
+    private static bool IsOfContainer(Exception failure) => failure is not ObjectDisposedException
+        && failure.Source?.StartsWith(typeof(ServiceCollection).Namespace!, StringComparison.Ordinal) == true;
 
     private static string NameOf(Type service)
     {

@@ -28,7 +28,11 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequen
            select new WorkPart(worker.Part!.Value.Kind, worker.Part.Value.Name, worker.Problem) { Subject = worker.Name },
     ];
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        shutdown.Validate();
+        return Task.CompletedTask;
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => ValidateAsync();
 

@@ -1,7 +1,6 @@
-using ActorCluster.Client;
+using ActorCluster.Hosting;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows.Tasks;
@@ -21,22 +20,9 @@ internal static class ActivityServices
         ];
         foreach (var (task, create) in tasks)
         {
-            var scope = host.CreateAsyncScope();
-            await using var disposing = scope.ConfigureAwait(false);
-            try
+            if (await ScopedInstance.FindMissingAsync(host, task, scope => Task.FromResult(create(scope))).ConfigureAwait(false) is { } why)
             {
-                create(scope.ServiceProvider);
-            }
-            catch (InvalidOperationException missing) when (IsOfContainer(missing))
-            {
-                var lacksStore = missing.Message.Contains(typeof(IAggregateStore<>).Name, StringComparison.Ordinal);
-                problems.Add($"{task} cannot run: {missing.Message}{(lacksStore ? " AddAggregate<T>() adds a store." : "")}");
-            }
-            catch (Exception other) when (other is not OutOfMemoryException)
-            {
-                // A constructor may need what only an attempt has, such as its tenant's space.
-                host.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(ActivityServices))
-                    .LogDebug(other, "The services of {Task} cannot be checked at the start", task);
+                problems.Add(why);
             }
         }
 
@@ -45,7 +31,4 @@ internal static class ActivityServices
             throw new InvalidOperationException(string.Join(Environment.NewLine, problems));
         }
     }
-
-    private static bool IsOfContainer(Exception failure) =>
-        failure.Source?.StartsWith(typeof(ServiceCollection).Namespace!, StringComparison.Ordinal) == true;
 }

@@ -212,8 +212,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             result.FailureDetails = new() { ErrorType = "LimitExceeded", ErrorMessage = message, IsNonRetriable = true };
         }
 
-        // A stop can make an activity fail in any way, so no failure counts during one.
-        if (result.FailureDetails is not null && (work.IsStopping || hostStopping.IsCancellationRequested))
+        if (result.FailureDetails is { } failure && IsCausedByStop(failure))
         {
             var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
             await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
@@ -227,6 +226,17 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// A drain can make an activity fail in any way. Before it, the stop can only cancel an activity that observes the host's token. A
+    /// cancellation with another cause, such as the timeout of an <see cref="HttpClient"/>, counts as any other failure does.
+    /// </summary>
+    private bool IsCausedByStop(P.TaskFailureDetails failure) =>
+        work.IsStopping || (hostStopping.IsCancellationRequested && IsCancellation(failure));
+
+    private static bool IsCancellation(P.TaskFailureDetails failure) =>
+        (failure.ErrorType == typeof(OperationCanceledException).FullName || failure.ErrorType == typeof(TaskCanceledException).FullName)
+        && failure.InnerFailure?.ErrorType != typeof(TimeoutException).FullName;
 
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>
     private async Task GiveBackAsync(P.WorkItem item)

@@ -103,6 +103,10 @@ public sealed class MiddlewareTests : ConsumerTestBase
         var host = await StartAsync(services => services.AddSingleton(script).AddScoped<Tenant>()
             .AddHandlerMiddleware<Scripted>().AddHandlerMiddleware<SetTenant>()
             .AddConsumer<Handler>("t", "g", consumer => consumer.Group = new() { MaxAttempts = 1, BlockKey = false }));
+
+        // The consumer has made one handler without an event, to find missing services.
+        Assert.Equal(["constructed for "], Handled);
+        Handled.Clear();
         await host.Cluster.Topics.PublishAsync("t", "ann", data);
         await Eventually.HoldsAsync("the event is settled", async () =>
             await host.Cluster.Topics.GetGroupAsync("t", "g") is { Lag: 0, Position: > 0 });

@@ -33,7 +33,7 @@ public sealed class AddConsumerTests
         await host.Cluster.Topics.PublishAsync("t", events);
         await host.Clock.SettleAsync();
 
-        Assert.Equal(["placed 5", "disposed", "disposed", "paid 7 at t/6", "disposed"], _seen);
+        Assert.Equal(["disposed", "placed 5", "disposed", "disposed", "paid 7 at t/6", "disposed"], _seen);
         var group = (await host.Cluster.Topics.ListGroupsAsync("t"))[0];
         Assert.Equal((0, deadLetters), (group.Lag, group.DeadLetters));
         Assert.Equal(deadLetters, _log.Lines.Count(line => line.StartsWith("Error") && line.Contains("dead letter")));

@@ -70,7 +70,7 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
     private async Task CheckAsync(ActorClusterClient cluster, int? sample, CancellationToken cancellation)
     {
         // With a mistake in the declarations, every stream would only repeat it.
-        if (await FindPartsAsync(cancellation).ConfigureAwait(false) is not { } parts)
+        if (await FindPartsAsync().ConfigureAwait(false) is not { } parts)
         {
             return;
         }
@@ -140,12 +140,12 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
     }
 
     /// <returns>Null if the host would not start.</returns>
-    private async Task<List<CheckedPart>?> FindPartsAsync(CancellationToken cancellation)
+    private async Task<List<CheckedPart>?> FindPartsAsync()
     {
         try
         {
             HostValidation.ValidateOptions(services);
-            await new DeclarationChecks(services).StartingAsync(cancellation).ConfigureAwait(false);
+            await HostValidation.ValidateRegistrationsAsync(services).ConfigureAwait(false);
             return CheckedPart.AllOf(services);
         }
         catch (Exception mistake) when (mistake is InvalidOperationException or OptionsValidationException or AggregateException)

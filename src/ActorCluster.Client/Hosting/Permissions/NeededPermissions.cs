@@ -1,4 +1,5 @@
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -27,10 +28,21 @@ internal sealed class NeededPermissions
     /// <param name="access">What it does.</param>
     /// <param name="name">To what. A last <c>*</c> stands for every ending.</param>
     /// <param name="spaces">Where it runs; null for the space of the host's client.</param>
-    public void ForWork(PermittedAccess access, string name, SpacePattern? spaces) => _needs.Add(new(access, name, spaces, IsWork: true));
+    /// <param name="isRequired">False if the work can do without it, or is itself unaccepted without it.</param>
+    public void ForWork(PermittedAccess access, string name, SpacePattern? spaces, bool isRequired = true) =>
+        _needs.Add(new(access, name, spaces, IsWork: true) { Required = isRequired ? access : null });
 
     /// <summary>For calls, which can come from every space in which the host works.</summary>
-    public void ForCalls(PermittedAccess access, string name) => _needs.Add(new(access, name, Spaces: null, IsWork: false));
+    /// <param name="access">What the calls may do.</param>
+    /// <param name="name">To what.</param>
+    /// <param name="required">The part of that without which no program has a use for the registration; null for none.</param>
+    public void ForCalls(PermittedAccess access, string name, PermittedAccess? required) =>
+        _needs.Add(new(access, name, Spaces: null, IsWork: false) { Required = required });
+
+    /// <summary>Those without which an instance is not ready. Only the application's code knows the space of a call.</summary>
+    public IEnumerable<RequiredPermission> Required() => _needs.Where(need => need.Required is not null)
+        .Select(need => new RequiredPermission(WordOf(need.Required!.Value), need.Name, need.IsWork ? need.Spaces?.ToString() : "*"))
+        .Distinct();
 
     /// <summary>The lines that <c>actorcluster role grant</c> reads.</summary>
     /// <param name="service">The service's name, if it has one.</param>
@@ -47,13 +59,15 @@ internal sealed class NeededPermissions
             where !readsOnly || need.Access != PermittedAccess.Write
             group readsOnly ? PermittedAccess.Read : need.Access by need.Name into accesses
             let access = accesses.Distinct().Count() == 1 ? accesses.First() : PermittedAccess.ReadWrite
-            select $"{access.ToString().ToLowerInvariant()} {accesses.Key.TrimEnd('*')}{(accesses.Key.EndsWith('*') ? " --prefix" : "")}";
+            select $"{WordOf(access)} {accesses.Key.TrimEnd('*')}{(accesses.Key.EndsWith('*') ? " --prefix" : "")}";
 
         // A wildcard can match the default space too, whose names have no prefix.
         IEnumerable<string> SpacesOf(Need need) => need.Spaces is { } pattern
             ? $"{pattern}".Split(',').Union(pattern.Matches(SpaceScope.Default) ? [SpaceScope.Default] : [])
             : [own];
     }
+
+    private static string WordOf(PermittedAccess access) => access.ToString().ToLowerInvariant();
 
     /// <summary>A range of keys cannot have a wildcard in its middle, so a wildcard needs all of the spaces that begin like it.</summary>
     private static Need Place(Need need, string space) => space.Split('*') switch
@@ -63,7 +77,10 @@ internal sealed class NeededPermissions
         var parts => need with { Name = $"+spaces/{parts[0]}*" },
     };
 
-    private sealed record Need(PermittedAccess Access, string Name, SpacePattern? Spaces, bool IsWork);
+    private sealed record Need(PermittedAccess Access, string Name, SpacePattern? Spaces, bool IsWork)
+    {
+        public PermittedAccess? Required { get; init; }
+    }
 
     private sealed record Registration(Action<IServiceProvider, NeededPermissions> Describe);
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Contracts;
+using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Services;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,8 +12,8 @@ public static class ActorClusterServiceDeclaration
 {
     /// <summary>
     /// The name of the health check that is unhealthy while the instance starts or stops, and degraded while one of its handlers, its
-    /// worker, a table or its outbox has a problem. It is also unhealthy until the cluster has accepted the instance's contract, consumers
-    /// and worker. It has the tag <c>ready</c>.
+    /// worker, a table or its outbox has a problem. It is also unhealthy until the cluster has accepted the instance's contract,
+    /// permissions, consumers and worker. It has the tag <c>ready</c>.
     /// </summary>
     public const string HealthCheck = "actorcluster-service";
 
@@ -43,6 +44,7 @@ public static class ActorClusterServiceDeclaration
         ShutdownSequence.AddTo(services);
         ServiceFormat.AddTo(services);
         ServiceContract.AddTo(services);
+        services.AddSingleton<IHostedWork, PermissionProof>();
         services.AddSingleton<InstanceReporter>().AddSingleton<ServiceInstance>();
         services.AddHostedService(provider => provider.GetRequiredService<ServiceInstance>());
         services.AddHealthChecks().AddCheck<ServiceInstance>(HealthCheck, tags: ["ready"]);

@@ -30,7 +30,11 @@ internal sealed class ServiceInstance(
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
     private volatile bool _isAccepted;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        shutdown.Validate();
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc cref="ServiceContract.StartAsync"/>
     public Task StartAsync(CancellationToken cancellationToken) => contract.StartAsync(cancellationToken);

@@ -19,13 +19,14 @@ namespace ActorCluster.Client.Hosting.Services;
 /// 0 s: a request hangs    5 s: handlers and the worker drain    30 s: the host ends the request, and tables stop    35 s: the end
 /// </code>
 /// </summary>
-internal sealed class ShutdownSequence(IServiceProvider services)
+internal sealed class ShutdownSequence(IServiceProvider services, StopOrder order)
 {
     private readonly TaskCompletionSource _requestsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Task? _running;
 
-    public static void AddTo(IServiceCollection services) => services.TryAddSingleton<ShutdownSequence>();
+    public static void AddTo(IServiceCollection services) =>
+        services.TryAddSingleton(host => new ShutdownSequence(host, new(services)));
 
     /// <summary>Registers a kind of work as a hosted service. Its <c>StopAsync</c> must call that of this class.</summary>
     /// <returns>False if the host has it already.</returns>
@@ -42,6 +43,9 @@ internal sealed class ShutdownSequence(IServiceProvider services)
         services.AddSingleton<IHostedWork>(provider => provider.GetRequiredService<T>());
         return true;
     }
+
+    /// <inheritdoc cref="StopOrder.Validate"/>
+    public void Validate() => order.Validate(services);
 
     /// <summary>The web server is about to finish its requests.</summary>
     public void BeginGrace(TimeSpan grace, CancellationToken hostTimeout)

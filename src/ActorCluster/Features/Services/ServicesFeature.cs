@@ -35,6 +35,7 @@ internal sealed class ServicesFeature : ServedFeature
 
     public override void Declare(RouteTable routes)
     {
+        PermissionsApi.Declare(routes.Http(RouteScope.Cluster, root => new PermissionsApi(root.ServiceLog)));
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader, root.Pause)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));

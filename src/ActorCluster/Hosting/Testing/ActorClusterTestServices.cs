@@ -37,6 +37,7 @@ public static class ActorClusterTestServices
             services.AddActorClusterService("test");
         }
 
+        StopOrder.AllowLateWork(services);
         var time = new TestTime(start);
         var faults = FaultMode.Attach();
         if (faults is not null)

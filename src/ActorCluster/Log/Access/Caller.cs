@@ -32,6 +32,9 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Op
     /// <inheritdoc cref="LoginRights.Admits"/>
     public bool MayUse(string space) => auth.Admits(login, space);
 
+    /// <summary>The user's grants in a space that exists. Ask this of a caller of the default space.</summary>
+    public Grants GrantsIn(string space) => space == Space.Default ? Grants : auth.Within(space).GrantsOf(login);
+
     public void RequireRoot(bool unless = false)
     {
         if (!unless && !Grants.IsRoot)
