@@ -112,6 +112,19 @@ public static class ActorClusterTables
     }
 
     /// <summary>
+    /// Accepts that an aggregate's rows return each <see cref="DateTimeOffset"/> in UTC, and so perhaps on another day. Without it, a time
+    /// with an offset parks its stream. It needs no migration.
+    /// </summary>
+    /// <param name="table">The result of <c>AggregateTable</c>.</param>
+    /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
+    public static EntityTypeBuilder<TAggregate> StoreTimesInUtc<TAggregate>(this EntityTypeBuilder<TAggregate> table)
+        where TAggregate : class
+    {
+        RequireAggregate(table, nameof(StoreTimesInUtc));
+        return table.HasAnnotation(TimeOffsets.Annotation, true);
+    }
+
+    /// <summary>
     /// Gives each space its own rows. A new row gets the space of the caller's <see cref="SpaceScope"/>, and queries see only that
     /// space's rows. Both throw outside a scope. Unless the entity's key is generated, the space becomes the key's first part.
     /// </summary>

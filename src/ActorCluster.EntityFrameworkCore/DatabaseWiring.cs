@@ -39,8 +39,8 @@ internal static class DatabaseWiring
         services.AddSingleton<IHostedService>(host => new ProviderWarning(DatabaseOf<TContext>(host), LogOf(host)));
         services.AddKeyedSingleton(typeof(TContext), (host, _) =>
             new TenantGuard(new(() => HostCluster.In(host)?.Client, TimeOf(host), LogOf(host))));
-        services.ConfigureDbContext<TContext>((host, options) =>
-            options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext)), SharedTableGuard.Instance));
+        services.ConfigureDbContext<TContext>((host, options) => options.AddInterceptors(
+            host.GetRequiredKeyedService<TenantGuard>(typeof(TContext)), SharedTableGuard.Instance, ResetGuard.Instance));
     }
 
     public static void ReapTransactions<TContext>(this IServiceCollection services)

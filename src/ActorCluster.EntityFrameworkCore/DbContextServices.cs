@@ -196,7 +196,9 @@ public static class DbContextServices
         if (followsErasures && options.MergeTopics && topics.Count > 1)
         {
             // Another topic's run could apply a stream's new events before its erasure, which would then delete their rows.
-            throw new InvalidOperationException($"{typeof(TProjection).Name} reacts to erasures, so it cannot have MergeTopics");
+            throw new InvalidOperationException(
+                $"{typeof(TProjection).Name} reacts to erasures, so its topics cannot be merged, and a rebuild applies them in another "
+                + "order: give each topic its own projection, or set MergeTopics = false if the rows do not depend on that order");
         }
 
         var parts = topics.ConvertAll(topic =>

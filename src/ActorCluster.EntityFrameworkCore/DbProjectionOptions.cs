@@ -11,10 +11,10 @@ public sealed class DbProjectionOptions
 
     /// <summary>
     /// Whether the events of several topics are applied in the order of their <c>OriginalAt</c>, also in a rebuild. Each topic keeps its
-    /// own order, and events of one millisecond have no promised order. An event that fails then stops all topics. By default the topics
-    /// are independent. Raise <see cref="Version"/> when you turn this on.
+    /// own order, and events of one millisecond have no promised order. An event that fails stops all topics. The default is true. With
+    /// false, the topics are independent, so the rows must not depend on their order.
     /// </summary>
-    public bool MergeTopics { get; set; }
+    public bool MergeTopics { get; set; } = true;
 
     /// <summary>
     /// Raise it when the class changes. The first instance with the higher version that runs the projection rebuilds it, as

@@ -17,13 +17,14 @@ public interface IDbProjection<in TContext>
     /// <summary>
     /// Deletes the projection's rows for a rebuild, in the transaction that resets its position. If it serves several spaces, delete only
     /// the rows of <see cref="SpaceScope.Current"/>, as a query of a <see cref="ActorClusterTables.PerSpace"/> table does.
+    /// Ignore the table's other query filters: the rebuild fails if rows remain behind one.
     /// </summary>
     Task ResetAsync(TContext db, CancellationToken cancellationToken);
 }
 
 /// <summary>
 /// Keeps tables up to date with declared events. Implement it once for each class of event, or for a base class. The events may be of
-/// several topics, and are then in order only within each, unless you set <see cref="DbProjectionOptions.MergeTopics"/>. The topics' other
+/// several topics, and then come in the order of their times (<see cref="DbProjectionOptions.MergeTopics"/>). The topics' other
 /// declared classes are passed over. Each transaction gets a new scope and instance, and no two run at once.
 /// </summary>
 /// <typeparam name="TContext">The application's context.</typeparam>

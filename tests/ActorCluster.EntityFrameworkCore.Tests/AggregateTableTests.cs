@@ -344,7 +344,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         protected override void OnModelCreating(ModelBuilder modelBuilder)
         {
             modelBuilder.AddActorClusterTables();
-            modelBuilder.AggregateTable<Trip>().PerSpace();
+            modelBuilder.AggregateTable<Trip>().PerSpace().StoreTimesInUtc();
             modelBuilder.AggregateTable<Diary>().PerSpace();
         }
     }
@@ -375,6 +375,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     {
         public DbSet<Review> Reviews => Set<Review>();
 
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<Trip>();
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Trip>().StoreTimesInUtc();
     }
 }

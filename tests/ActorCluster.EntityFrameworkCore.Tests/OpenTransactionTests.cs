@@ -67,6 +67,34 @@ public sealed class OpenTransactionTests(SharedNode node, PostgresServer server)
         await Assert.ThrowsAnyAsync<Exception>(() => rebuild);
     }
 
+    [FactNeeding("postgres")]
+    public async Task A_role_that_may_end_no_transaction_starts_a_table_and_takes_it_over()
+    {
+        var database = server.NewDatabase();
+        PostgresServer.Execute(database, """
+            CREATE ROLE modest LOGIN; GRANT ALL ON SCHEMA public TO modest;
+            REVOKE EXECUTE ON FUNCTION pg_terminate_backend FROM PUBLIC
+            """);
+        Connection = $"{database};Username=modest";
+        var owner = await StartAsync(services => AddShop(services).ConfigureDbContext<ShopDb>(db => db.AddInterceptors(_freeze)));
+        await Cluster.Topics.PublishAsync(Topic, [Placed(1)]);
+        await owner.Projections.WaitAsync("sales");
+        Assert.DoesNotContain(Log.Lines, line => line.Contains("pg_terminate_backend"));
+
+        var locks = await Cluster.Keys.ReadAsync(KeyQuery.Prefix("actorcluster/projections/"));
+        var other = await StartAsync(services => AddShop(services));
+        _freeze.IsArmed = true;
+        await Cluster.Topics.PublishAsync(Topic, [Placed(2)]);
+        await _freeze.Frozen.Task;
+        await Task.WhenAll(locks.Keys.Select(each => Cluster.Keys.DeleteAsync(each.Key)));
+        await Log.WaitForAsync("which it may not end");
+
+        _freeze.Thawed.SetResult();
+        await Cluster.Topics.PublishAsync(Topic, [Placed(4)]);
+        await other.Projections.WaitAsync("sales");
+        Assert.Equal(7, await TotalAsync(other));
+    }
+
     private static Task<long> TotalAsync(Instance app) => app.UseAsync(db => db.Sales.SumAsync(sales => sales.Total));
 
     /// <summary>Lets two thirds of the timeout pass, and waits for an instance's next report.</summary>

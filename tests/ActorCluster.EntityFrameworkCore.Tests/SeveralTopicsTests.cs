@@ -195,17 +195,18 @@ public sealed class SeveralTopicsTests(SharedNode node) : DatabaseTest(node)
     private Task PublishAsync(int sold, int refunded) =>
         Cluster.CommitAsync(new AtomicCommit().Publish("ann", new Sold(sold)).Publish("ann", new Refunded(refunded)));
 
-    private Task<Instance> StartAsync<TProjection>(int version, bool rebuildsAfterRestore = false, bool merges = false)
+    private Task<Instance> StartAsync<TProjection>(int version, bool rebuildsAfterRestore = false, bool? merges = false)
         where TProjection : class => StartAsync(services => services.AddSingleton(_calls)
         .AddDbProjection<ShopDb, TProjection>("balance", options =>
         {
             options.Spaces = Space;
             options.Version = version;
-            options.MergeTopics = merges;
+            options.MergeTopics = merges ?? options.MergeTopics;
             options.RebuildAfterRestore = rebuildsAfterRestore;
         }));
 
-    private Task<Instance> StartMergedAsync() => StartAsync<Turnover>(version: 0, merges: true);
+    /// <summary>Topics are merged by default.</summary>
+    private Task<Instance> StartMergedAsync() => StartAsync<Turnover>(version: 0, merges: null);
 
     /// <summary>Events of one millisecond have no order, so each waits for the next one.</summary>
     private async Task PublishInTurnAsync(params object[] events)

@@ -29,7 +29,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task An_error_without_a_code_parks_no_stream()
     {
-        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic), new NoRoom());
+        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic).StoreTimesInUtc(), new NoRoom());
         await BookAsync("a", "ann");
         await Log.WaitForAsync("no room");
         Assert.DoesNotContain(Log.Lines, line => line.Contains("has parked a stream"));
@@ -40,7 +40,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task A_converters_error_parks_one_stream()
     {
-        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic)
+        var app = await StartAsync(model => model.AggregateTable<Stay>(Topic).StoreTimesInUtc()
             .Property(stay => stay.Guest).HasConversion(guest => guest.Substring(2), text => text));
         await BookAsync("a", "x");
         await BookAsync("b", "bob");
@@ -54,7 +54,7 @@ public sealed class SupportedDatabaseTests(SharedNode node) : DatabaseTest(node)
     {
         var app = await StartAsync(model =>
         {
-            var table = model.AggregateTable<Stay>(Topic);
+            var table = model.AggregateTable<Stay>(Topic).StoreTimesInUtc();
             table.Property(stay => stay.From).HasColumnType("timestamp");
             table.Property(stay => stay.Until).HasColumnType(IsPostgres ? "timestamp(3) without time zone" : "timestamp(3)");
         });

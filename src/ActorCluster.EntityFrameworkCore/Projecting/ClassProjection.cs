@@ -328,8 +328,7 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
     private async Task ClearAsync(DbContext db, IServiceProvider services, CancellationToken cancellation)
     {
-        await bind(db, services).ResetAsync(cancellation).ConfigureAwait(false);
-        await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+        await ResetGuard.RunAsync(db, bind(db, services).ResetAsync, cancellation).ConfigureAwait(false);
         db.ChangeTracker.Clear();
     }
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Threading.Channels;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
@@ -132,9 +133,18 @@ internal sealed class ProjectionRunner(
     /// <summary>An earlier owner would cancel its transaction itself, unless it is frozen or cut off from the database.</summary>
     private async Task EndEarlierTransactionsAsync(string lockName, CancellationToken stop)
     {
-        if (await Database.UseAsync(db => TransactionMarks.EndAsync(db, [lockName], stop)) > 0)
+        try
         {
-            Log.LogWarning("The {Worker} has ended an open transaction of its earlier owner", Name);
+            if (await Database.UseAsync(db => TransactionMarks.EndAsync(db, [lockName], stop)) > 0)
+            {
+                Log.LogWarning("The {Worker} has ended an open transaction of its earlier owner", Name);
+            }
+        }
+        catch (DbException refusal) when (TransactionMarks.IsRefusal(refusal))
+        {
+            // The takeover fences the earlier owner anyway. It only has to wait for that owner's row locks.
+            Log.LogWarning(
+                "The {Worker} waits for an open transaction of its earlier owner, which it may not end: {Cause}", Name, refusal.Message);
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class SharedTableGuard : DbCommandInterceptor, ISaveChangesInter
     private static bool IsWatched(DbContext db) => SpaceUse.Find(db)?.Projecting == db.ContextId;
 
     /// <summary>EF Core does not tell an interceptor which table a statement changes. It is the first that its text names.</summary>
-    private static IEnumerable<IEntityType> TargetsOf(DbCommand command, DbContext db)
+    public static IEnumerable<IEntityType> TargetsOf(DbCommand command, DbContext db)
     {
         var sql = db.GetService<ISqlGenerationHelper>();
         var named =

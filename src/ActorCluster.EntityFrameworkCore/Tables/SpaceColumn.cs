@@ -11,9 +11,10 @@ namespace ActorCluster.EntityFrameworkCore.Tables;
 /// <summary>The column that gives each row of an application's table to a space.</summary>
 internal static class SpaceColumn
 {
+    public const string FilterName = "PerSpace";
+
     private const string Annotation = "ActorCluster:SpaceColumn";
     private const string GuardAnnotation = "ActorCluster:GuardsTenant";
-    private const string FilterName = "PerSpace";
 
     /// <summary>Null if all spaces share the table's rows.</summary>
     public static string? NameIn(IReadOnlyEntityType entity) => (string?)entity[Annotation];

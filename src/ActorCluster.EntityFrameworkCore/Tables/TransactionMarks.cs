@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Globalization;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
@@ -46,13 +47,26 @@ internal static class TransactionMarks
             return 0;
         }
 
-        var sql = $"""
-            SELECT pg_terminate_backend(pid) AS "Value" FROM pg_locks
+        var marked = $"""
+            FROM pg_locks
             WHERE locktype = 'advisory' AND objsubid = 1 AND ((classid::bigint << 32) | objid::bigint) IN ({keys})
               AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
             """;
-        return (await db.Database.SqlQueryRaw<bool>(sql).ToListAsync(cancellation).ConfigureAwait(false)).Count;
+
+        // A server that refuses the function does so even for a query without rows.
+        return await CountAsync("true").ConfigureAwait(false) == 0
+            ? 0
+            : await CountAsync("pg_terminate_backend(pid)").ConfigureAwait(false);
+
+        async Task<int> CountAsync(string value)
+        {
+            var sql = $"""SELECT {value} AS "Value" {marked}""";
+            return (await db.Database.SqlQueryRaw<bool>(sql).ToListAsync(cancellation).ConfigureAwait(false)).Count;
+        }
     }
+
+    /// <summary>Whether <see cref="EndAsync"/> has failed because the role lacks the privilege, or the server the function.</summary>
+    public static bool IsRefusal(DbException failure) => failure.SqlState is "42501" or "42883" or "0A000";
 
     private static long KeyOf(string mark) => TableReport.HashOf(mark) & long.MaxValue;
 

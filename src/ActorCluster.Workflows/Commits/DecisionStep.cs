@@ -67,6 +67,7 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
         }
 
         _turn?.Values?.Check(_turn, DeclaredValue.Of(result));
+        _turn?.Values?.CheckState(_turn, result);
         return result;
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Workflows.Compensation;
+using ActorCluster.Workflows.Items;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Entities;
 
@@ -42,6 +43,21 @@ internal sealed class WatchedContext(TaskOrchestrationContext inner, TurnWatch w
             Inner.SendEvent(instanceId, eventName, payload);
         }
     }
+
+    public override void ContinueAsNew(object? newInput = null, bool preserveUnprocessedEvents = true)
+    {
+        CheckState(newInput);
+        base.ContinueAsNew(newInput, preserveUnprocessedEvents);
+    }
+
+    public override void ContinueAsNew(ContinueAsNewOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        CheckState(options.NewInput);
+        base.ContinueAsNew(options);
+    }
+
+    private static void CheckState(object? input) => RunningTurn.Current?.Values?.CheckState(RunningTurn.Current, input);
 
     private sealed class WatchedEntities(TaskOrchestrationEntityFeature inner, TurnWatch watch) : TaskOrchestrationEntityFeature
     {

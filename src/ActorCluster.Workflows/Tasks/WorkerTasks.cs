@@ -85,7 +85,7 @@ internal sealed class WorkerTasks
 
         foreach (var (name, create) in _own.GetEntities())
         {
-            wrapped.AddEntity(name, create);
+            wrapped.AddEntity(name, scope => new CheckedEntity(create(scope), values));
         }
 
         return wrapped;

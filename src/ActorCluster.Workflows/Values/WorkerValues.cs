@@ -28,4 +28,23 @@ internal sealed class WorkerValues(IOptionsMonitor<DurableTaskWorkerOptions> opt
             }
         }
     }
+
+    /// <summary>Checks what a workflow or an entity stores for itself: its state, its next round's input, or a step's result.</summary>
+    /// <param name="item">Null for an entity.</param>
+    /// <param name="state">The value.</param>
+    /// <exception cref="System.Text.Json.JsonException">A set or a dictionary would lose its comparer.</exception>
+    public void CheckState(HeldItem? item, object? state)
+    {
+        if (item?.Earlier.PassesLossyValues != true && Converter is IOwnConverter { Serializer: { } serializer })
+        {
+            try
+            {
+                CollectionComparers.Require(state, serializer.ForWorkflows);
+            }
+            catch (Exception thrown) when (ExceptionOrigins.Note(thrown, ExceptionOrigin.Client))
+            {
+                throw;
+            }
+        }
+    }
 }

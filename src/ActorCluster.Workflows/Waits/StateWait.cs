@@ -58,6 +58,7 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
 
             var selected = select(state);
             turn!.Values!.Check(turn, DeclaredValue.Of(selected));
+            turn.Values.CheckState(turn, selected);
             return new(version, IsMet: true, selected);
         }
     }

@@ -1,10 +1,38 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>JSON has the items of a set or a dictionary, but not the comparer by which it finds them.</summary>
 internal static class CollectionComparers
 {
+    private static readonly ConditionalWeakTable<JsonTypeInfo, StrongBox<bool>> s_isPlain = [];
+
+    /// <summary>Checks a value that its writer reads back later, and so expects to behave as before.</summary>
+    /// <exception cref="JsonException">A comparer, or another part of the value, would be lost.</exception>
+    public static void Require(object? state, ValueSerializer values)
+    {
+        // The check would run a lazy sequence, which may have effects or yield its items only once.
+        if (state is null or Bytes or IEnumerator or IQueryable)
+        {
+            return;
+        }
+
+        var contract = values.ContractOf(state.GetType());
+        if (s_isPlain.GetValue(contract, each => new(PlainTypes.Includes(each, withComparers: true))).Value)
+        {
+            return;
+        }
+
+        var json = values.WriteUnverified(state, contract.Type);
+        if (new RoundTrip(values, mustBeReadable: false) { KeepsComparers = true }.Of(state, contract, json) is { } loss)
+        {
+            throw new JsonException($"{contract.Type.Name} cannot be stored because of ${loss.Path}: {loss.Reason}");
+        }
+    }
+
     /// <summary>Whether a collection has a special comparer that its copy lacks.</summary>
     public static bool IsLost(object collection, object copy) => SpecialOf(collection) is { } comparer
         && (comparer is StringComparer ? !comparer.Equals(SpecialOf(copy)) : comparer.GetType() != SpecialOf(copy)?.GetType());

@@ -31,6 +31,9 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
     private readonly HashSet<Pair> _equal = [];
     private readonly HashSet<object> _written = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Whether a lost comparer is a difference.</summary>
+    public bool KeepsComparers { get; init; }
+
     public ValueLoss? Of(object value, JsonTypeInfo contract, Bytes json)
     {
         object? copy;
@@ -213,7 +216,7 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
             return new("", $"its {items.Count} items would come back as {copies.Count}");
         }
 
-        if (mustBeReadable && CollectionComparers.IsLost(value, copy))
+        if ((mustBeReadable || KeepsComparers) && CollectionComparers.IsLost(value, copy))
         {
             return new("", "its comparer would be lost; let the type set it, as in Tags { get; init; } = new(Tags, comparer)");
         }

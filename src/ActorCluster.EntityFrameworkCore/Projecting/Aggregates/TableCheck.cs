@@ -47,9 +47,10 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
 
         var usesSaveChanges = await table.Database.UseAsync(async db =>
         {
-            _guard = new(db.TypeOf<T>());
+            var refusesOffsets = await TimeOffsets.AreRefusedAsync<T>(db, run.Cancellation);
+            _guard = new(db.TypeOf<T>(), refusesOffsets);
             await _comparison.SkipUnmigratedAsync(db, run.Cancellation);
-            return RowWriter<T>.For(db).UsesSaveChanges;
+            return RowWriter<T>.For(db, refusesOffsets).UsesSaveChanges;
         });
         await _streams.RunAsync(CompareAsync);
 

@@ -38,7 +38,7 @@ internal sealed class QueryGuard : IQueryExpressionInterceptor
             .ToLookup(type => type.ClrType);
         OwnOperators.Refuse(types, nodes);
         ProviderFaults.Refuse(types, nodes, db.Database.ProviderName == Providers.Postgres);
-        return query;
+        return new PlainEquality(db.Model).Visit(query);
     }
 
     private static bool IsBulkWrite(MethodCallExpression call) => call.Method.DeclaringType == typeof(EntityFrameworkQueryableExtensions)
