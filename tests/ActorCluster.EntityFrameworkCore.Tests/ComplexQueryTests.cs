@@ -192,7 +192,7 @@ public sealed class ComplexQueryTests(SharedNode node) : DatabaseTest(node)
             System.Data.Common.DbCommand command, CommandExecutedEventData eventData, int result,
             CancellationToken cancellationToken = default)
         {
-            HasSeenUpsert |= command.CommandText.Contains("ON CONFLICT");
+            HasSeenUpsert |= command.CommandText.Contains("DO UPDATE");
             return new(result);
         }
     }
