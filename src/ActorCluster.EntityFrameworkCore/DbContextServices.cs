@@ -251,7 +251,8 @@ public static class DbContextServices
         services.AddSingleton(host =>
             new HostedTables(typeof(TContext), stop => host.GetRequiredService<DbProjections<TContext>>().WaitIfServedAsync(stop)));
         CheckedPart.Add(services, host => definitions(host).Select(SetOf(host).CheckOf));
-        ContractBuilder.Add(services, (host, contract) => definitions(host).ToList().ForEach(each => contract.AddTopic(each.Declaration)));
+        ContractBuilder.Add(
+            services, (host, contract) => definitions(host).ForEach(each => contract.AddTopic(each.Declaration, TopicRoles.Reads)));
         NeededPermissions.Add(services, (host, needs) => definitions(host).ForEach(each =>
         {
             needs.ForWork(PermittedAccess.Read, $"+topics/{each.Topic}", spaces);

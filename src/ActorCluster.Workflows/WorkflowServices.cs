@@ -67,6 +67,7 @@ public static class WorkflowServices
         }
 
         WorkerTasks.AddTo(services);
+        services.AddSingleton(new TaskContracts.Registration(tasks.Method));
         services.TryAddSingleton<WorkerValues>();
         services.TryAddSingleton<FailureLog>();
         services.TryAddSingleton<ResponseReview>();
@@ -76,7 +77,6 @@ public static class WorkflowServices
         if (ShutdownSequence.TryAdd<OwnWorker>(services))
         {
             services.AddHealthChecks().AddCheck<OwnWorker>(HealthCheck, HealthStatus.Degraded);
-            services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<IServiceProvider>(RenameGuard.Wrap);
             CheckedPart.Add(services, host =>
             {
                 var check = new WorkflowCheck(services, host, worker.Name);

@@ -24,8 +24,7 @@ public sealed class CachedStepTests : IAsyncLifetime
 
     private DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
 
-    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services =>
-        services.AddActorClusterService("front").AddWorkflowClient());
+    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
 
     public async Task DisposeAsync()
     {

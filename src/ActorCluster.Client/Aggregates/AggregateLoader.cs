@@ -168,7 +168,9 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         }
 
         var fold = new Fold<T>(calls, start with { LogId = page.LogId }, purpose);
-        var isWhole = page.Next is null ? Apply(fold, page.Events) : await ApplyPagesAsync(fold, page, cancellation).ConfigureAwait(false);
+        var isWhole = page.Next is null
+            ? await ApplyAsync(fold, page.Events, cancellation).ConfigureAwait(false)
+            : await ApplyPagesAsync(fold, page, cancellation).ConfigureAwait(false);
 
         // An erasure is a version without an event.
         fold.Version = ThroughVersion ?? (isWhole ? page.Version : fold.Version);
@@ -191,7 +193,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     {
         await foreach (var events in _pages.FollowAsync(StreamPages.PathOf(topic, key), first, cancellation).ConfigureAwait(false))
         {
-            if (!Apply(fold, events))
+            if (!await ApplyAsync(fold, events, cancellation).ConfigureAwait(false))
             {
                 return false;
             }
@@ -201,8 +203,9 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     }
 
     /// <inheritdoc cref="ApplyPagesAsync"/>
-    private bool Apply(Fold<T> fold, StreamEvent[] events)
+    private async ValueTask<bool> ApplyAsync(Fold<T> fold, StreamEvent[] events, CancellationToken cancellation)
     {
+        var require = EventGuard.Of(calls).Require;
         foreach (var each in events)
         {
             if (IsBeyond(each.Version, each.OriginalAt))
@@ -210,6 +213,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
                 return false;
             }
 
+            await (require?.Invoke(topic, each, cancellation) ?? default).ConfigureAwait(false);
             fold.Apply(each);
         }
 

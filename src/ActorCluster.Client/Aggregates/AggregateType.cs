@@ -118,7 +118,7 @@ internal sealed class AggregateType<T>
     public T? Apply(T? state, StreamEvent stored)
     {
         var next = TryApply(state, stored);
-        if (next is null && !_options.SkipOtherTypes && !IsPassedOver(stored.Type))
+        if (next is null && !_options.SkipOtherTypes && !IsPassedOver(stored.Type) && !IsRemoved(stored))
         {
             throw Missing(stored.Type, stored.Offset > 0 ? $"at offset {stored.Offset}" : "and nothing was appended");
         }
@@ -188,6 +188,9 @@ internal sealed class AggregateType<T>
 
         return new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: {fix}");
     }
+
+    private bool IsRemoved(StreamEvent stored) =>
+        Declaration?.RemovedTypes.ContainsKey(stored.Type) == true && Declaration.ClassOf(stored.Type) is null;
 
     private bool IsPassedOver(string storedType) => Declaration?.ClassOf(storedType) is { } known && RouteOf(known.Type).IsPassedOver;
 

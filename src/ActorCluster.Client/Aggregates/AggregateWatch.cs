@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -67,6 +68,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
             foreach (var each in events)
             {
                 fold ??= await _loader.BeginAfterAsync(_stream, FoldPurpose.Keep, cancellation).ConfigureAwait(false);
+                await (EventGuard.Of(calls).Require?.Invoke(topic, each, cancellation) ?? default).ConfigureAwait(false);
                 fold.Apply(each);
                 if (each.Offset > _seenOffset)
                 {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,6 +67,8 @@ internal sealed class EventDispatcher(
         {
             if (definition.Methods.Choose(received) is { } method)
             {
+                var guard = received.Batch.Calls is GroupCalls group ? EventGuard.Of(group.Cluster).Require : null;
+                await (guard?.Invoke(definition.Topic, received, cancellation) ?? default).ConfigureAwait(false);
                 using var runner = new HandlerRunner(
                     received, (commit, send) => RunAsync(method, commit, send), next, log, _pollingTime, cancellation)
                 {

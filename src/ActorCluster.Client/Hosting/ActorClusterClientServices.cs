@@ -4,6 +4,7 @@ using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Aggregates.Caching;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Contracts;
@@ -109,6 +110,7 @@ public static class ActorClusterClientServices
         cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
         HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
         state.Get<RequestIds>().Service = provider.GetService<ServiceIdentity>()?.Name;
+        state.Get<WriteClaims>().Claim = provider.GetService<ServiceClaims>()?.Next(isFirst: true);
         state.Get<Refusals>().Declared = [.. provider.GetServices<DeclaredRefusal>()];
         foreach (var registered in provider.GetServices<RegisteredAggregate>())
         {

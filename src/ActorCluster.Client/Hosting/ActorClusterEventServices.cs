@@ -4,6 +4,7 @@ using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Topics.Declarations;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,13 +16,14 @@ namespace ActorCluster.Hosting;
 public static class ActorClusterEventServices
 {
     /// <summary>
-    /// Says that the host publishes or reads a topic's events. They are checked at startup, and the topic is among the host's permissions.
+    /// Says that the host publishes a topic's events. They are checked at startup, also against the services that read them, and the topic
+    /// is among the host's permissions.
     /// </summary>
     /// <typeparam name="TEvents">The type that has the <see cref="TopicAttribute"/>.</typeparam>
     public static IServiceCollection AddEvents<TEvents>(this IServiceCollection services)
     {
         var topic = DeclaredTopic.Of(typeof(TEvents));
-        DeclarationChecks.Add(services, topic, topic?.Mistakes ?? [DeclaredTopic.NotDeclared(typeof(TEvents))]);
+        DeclarationChecks.Add(services, topic, topic?.Mistakes ?? [DeclaredTopic.NotDeclared(typeof(TEvents))], TopicRoles.Publishes);
         NeededPermissions.Add(services, (_, needs) =>
             needs.ForCalls(PermittedAccess.ReadWrite, $"+topics/{topic?.Name}", required: PermittedAccess.Write));
         return services;
@@ -53,7 +55,8 @@ public static class ActorClusterEventServices
     {
         var type = AggregateType<T>.Unchecked;
         var mistakes = type.Topic is null ? [.. type.Mistakes, AggregateType<T>.NoTopic] : type.Mistakes;
-        DeclarationChecks.Add(services, type.Declaration, mistakes, warnings => warnings.Announce<T>());
+        const TopicRoles Roles = TopicRoles.Reads | TopicRoles.Publishes;
+        DeclarationChecks.Add(services, type.Declaration, mistakes, Roles, warnings => warnings.Announce<T>());
         if (type is { Topic: { } topic, Mistakes.Count: 0 })
         {
             services.AddSingleton(new RegisteredAggregate(topic, typeof(T), type.DescribePassedOver));

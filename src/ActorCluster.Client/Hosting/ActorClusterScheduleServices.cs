@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Hosting.Permissions;
 using ActorCluster.Client.Hosting.Schedules;
 using ActorCluster.Client.Hosting.Services;
@@ -20,7 +21,7 @@ public static class ActorClusterScheduleServices
     /// many instances run. An invalid definition fails the start. An unreachable cluster does not: the host keeps trying.
     /// </summary>
     /// <param name="services">The host's services, which must also provide an <see cref="IActorCluster"/>.</param>
-    /// <param name="name">The schedule's name, which no other service may use.</param>
+    /// <param name="name">The schedule's name. The start fails if another service owns it.</param>
     /// <param name="definition">What it does, and when. The instance that starts last decides.</param>
     /// <exception cref="InvalidOperationException">The name is taken, or the cron expression or the time zone is invalid.</exception>
     public static IServiceCollection AddSchedule(this IServiceCollection services, string name, ScheduleDefinition definition)
@@ -43,6 +44,7 @@ public static class ActorClusterScheduleServices
             services.AddHealthChecks().AddCheck<HostedSchedules>(HealthCheck, HealthStatus.Degraded);
         }
 
+        ContractBuilder.Add(services, (_, contract) => contract.Schedules.Add(name));
         NeededPermissions.Add(services, (_, needs) =>
         {
             needs.ForWork(PermittedAccess.ReadWrite, $"+schedules/{name}", spaces: null);

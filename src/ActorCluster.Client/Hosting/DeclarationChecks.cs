@@ -12,10 +12,11 @@ namespace ActorCluster.Client.Hosting;
 internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLifecycleService
 {
     public static void Add(
-        IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes, Action<AggregateWarnings>? announce = null)
+        IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes, TopicRoles roles = TopicRoles.Reads,
+        Action<AggregateWarnings>? announce = null)
     {
         services.AddSingleton(new Registration(topic, [.. mistakes], announce)).AddHostedService<DeclarationChecks>();
-        ContractBuilder.Add(services, (_, contract) => contract.AddTopic(topic));
+        ContractBuilder.Add(services, (_, contract) => contract.AddTopic(topic, roles));
     }
 
     public Task StartingAsync(CancellationToken cancellationToken)

@@ -42,11 +42,11 @@ internal enum InstanceStage
 /// <summary>A service's declaration that it shares names with another service, or takes them over.</summary>
 /// <param name="Service">The other service.</param>
 /// <param name="IsTakeover">False if both keep the names.</param>
-/// <param name="Names">Groups, workflows, activities and entities; empty for all.</param>
+/// <param name="Names">Groups, workflows, activities, entities, topics and schedules; empty for all.</param>
 internal sealed record NameAgreement(string Service, bool IsTakeover, string[] Names);
 
-/// <summary>Asks for the ownership of a group.</summary>
-/// <param name="Service">The service that consumes the group.</param>
+/// <summary>Asks for the ownership of a group, a topic or a schedule.</summary>
+/// <param name="Service">The service that asks.</param>
 /// <param name="Agreements">The names that it shares or takes over.</param>
 /// <param name="IsTrial">Whether the claim is only checked, and changes no owner.</param>
 internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = null, bool IsTrial = false)
@@ -54,13 +54,17 @@ internal sealed record OwnerClaim(string Service, NameAgreement[]? Agreements = 
     public OwnerClaim WithoutTakeovers() => this with { Agreements = Agreements?.Where(each => !each.IsTakeover).ToArray() };
 }
 
+/// <param name="Refusal">Why the service may not write there; null if it may.</param>
+internal sealed record ClaimDecision(string? Refusal = null);
+
 /// <param name="Service">The service that was meant.</param>
 internal sealed record ServiceAccepted(string Service);
 
 /// <summary>What a space remembers of a service's builds.</summary>
 /// <param name="Version">0 if nothing is recorded. A request names the stored version plus one.</param>
-/// <param name="History">Only the service's instances read it. Empty if nothing is recorded.</param>
-internal sealed record StoredContract(long Version, string History)
+/// <param name="History">Only this release's packages and nodes read it. Empty if nothing is recorded.</param>
+/// <param name="Uses">In a response, and for the same readers: what the space's services publish and read.</param>
+internal sealed record StoredContract(long Version, string History, string? Uses = null)
 {
     /// <summary>The default space's contracts, for a user who has permissions only in named spaces.</summary>
     public const string PathForStrangers = "/v1/contracts";
@@ -112,9 +116,10 @@ internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanW
 /// <param name="Tables">The tables of that space. A node takes only those of the default space this way.</param>
 /// <param name="Versions">Its offers for the tables that it runs or waits for, in any space.</param>
 /// <param name="MinInstances">How many instances of the service should work; null for one.</param>
+/// <param name="TopicsId">Names what its build publishes and reads, in the service's contract.</param>
 internal sealed record InstanceReport(
     string Stage, string Build, string Release, string Defaults, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
-    CarriedTable[]? Tables = null, TableVersion[]? Versions = null, int? MinInstances = null)
+    CarriedTable[]? Tables = null, TableVersion[]? Versions = null, int? MinInstances = null, string? TopicsId = null)
 {
     /// <summary>The <see cref="InstanceAccepted.Format"/> of the nodes that know all fields.</summary>
     public const int Format = 11;
@@ -156,9 +161,17 @@ internal sealed record InstanceReply(
 /// <param name="Instances">Those that have reported lately.</param>
 /// <param name="Names">The first names that it owns in the request's space, such as "group 'payments' of topic 'orders'".</param>
 /// <param name="Warnings">Its problems in words.</param>
+/// <param name="Topics">The topics of the request's space that it publishes or reads, as far as the caller may read them.</param>
 internal sealed record ServiceReply(
     string Name, string Space, string State, IReadOnlyList<InstanceReply> Instances, IReadOnlyList<string> Names,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings, IReadOnlyList<TopicLink>? Topics = null);
+
+/// <summary>A topic with the services on both of its sides.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="Events">The types of the events that the one service has for it.</param>
+/// <param name="Publishers">The services that publish to it.</param>
+/// <param name="Readers">The services that read it.</param>
+internal sealed record TopicLink(string Topic, string[] Events, string[] Publishers, string[] Readers);
 
 /// <param name="Services">Those of the request's space. Root sees those of all spaces in the default space.</param>
 internal sealed record ServiceList(IReadOnlyList<ServiceReply> Services)

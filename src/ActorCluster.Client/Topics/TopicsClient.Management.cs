@@ -27,6 +27,7 @@ internal sealed partial class TopicsClient
             return [await PublishBatchAsync(only, cancellationToken).ConfigureAwait(false)];
         }
 
+        await WriteClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
         var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches)) { IsNewData = true };
         var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf(batches), cancellationToken).ConfigureAwait(false);
         return answer.Read<PublishedBatch[]>("batches");
@@ -37,6 +38,7 @@ internal sealed partial class TopicsClient
         Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
         var command = PublishBodies.Transaction(key, value, version, Written(batches));
+        await WriteClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
         return PublishBodies.HasSucceeded(await ExecuteAsync(command, cancellationToken).ConfigureAwait(false));
     }
 
@@ -167,10 +169,13 @@ internal sealed partial class TopicsClient
         return new(answer.FirstOffset, answer.LastOffset, answer.Duplicates);
     }
 
-    private static Task<P.PublishResponse> SendAsync(
-        ClusterCalls calls, P.PublishRequest request, Repetition repetition, CancellationToken token) =>
-        new Attempts(calls, repetition) { Call = PublishCall.RouteOf(request.Topic) }
-            .RunAsync(node => node.PublishAsync(request, token), token);
+    private static async Task<P.PublishResponse> SendAsync(
+        ClusterCalls calls, P.PublishRequest request, Repetition repetition, CancellationToken token)
+    {
+        var attempts = new Attempts(calls, repetition) { Call = PublishCall.RouteOf(request.Topic) };
+        await WriteClaims.RequireAsync(calls, request.Topic, claims: false, token).ConfigureAwait(false);
+        return await attempts.RunAsync(node => node.PublishAsync(request, token), token).ConfigureAwait(false);
+    }
 
     private Task<JsonElement> SendAsync(
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>

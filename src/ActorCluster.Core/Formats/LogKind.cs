@@ -114,4 +114,5 @@ internal static class LogKind
     public const int RaiseRevision = 2250;
     public const int DismissMissed = 2251;
     public const int LogOut = 2260;
+    public const int ClaimWrites = 2270; // the owner of a topic or a schedule
 }

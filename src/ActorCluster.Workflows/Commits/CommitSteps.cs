@@ -88,11 +88,11 @@ internal static class CommitSteps
         {
             draft.RequireChecked(calls);
             await draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-            return null;
+            return await WriteClaims.FindRefusalAsync(calls, draft.Batches, cancellation).ConfigureAwait(false);
         }
         catch (ActorClusterException outage) when (outage.Code is not (ErrorCodes.Invalid or ErrorCodes.Conflict or ErrorCodes.NotFound))
         {
-            throw new RpcException(new(StatusCode.Unavailable, $"a commit's space cannot be confirmed: {outage.Message}", outage));
+            throw new RpcException(new(StatusCode.Unavailable, $"a commit cannot be confirmed: {outage.Message}", outage));
         }
         catch (Exception refused) when (refused is ActorClusterException or JsonException
             or (InvalidOperationException and not ObjectDisposedException))

@@ -1,4 +1,7 @@
+using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
 
@@ -20,7 +23,12 @@ internal sealed class RenameFinder(ValueSerializer values) : DataConverter, IOwn
     public override object? Deserialize(string? data, Type targetType)
     {
         var value = _converter.Deserialize(data, targetType);
-        _finding ??= _converter.FindRename(data, targetType);
+        if (!string.IsNullOrEmpty(data) && targetType != typeof(Bytes)
+            && RenamedMembers.Find(JsonElement.Parse(data, NodeCalls.AnyDepth), values.ContractOf(targetType)) is { } loss)
+        {
+            _finding ??= $"a stored value does not fit its class: {targetType.Name}{loss.Path} {loss.Reason}";
+        }
+
         return value;
     }
 }

@@ -1,7 +1,5 @@
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
-using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Commits;
 using Microsoft.DurableTask;
 
@@ -28,14 +26,7 @@ internal sealed class ClusterDataConverter(ValueSerializer values) : DataConvert
     public override object? Deserialize(string? data, Type targetType) =>
         string.IsNullOrEmpty(data) ? null
         : targetType == typeof(Bytes) ? (Bytes)data
-        : JsonSerializer.Deserialize(data, values.ContractOf(targetType));
-
-    /// <summary>Describes a stored value that a class would lose, because a member was renamed; null if there is none.</summary>
-    public string? FindRename(string? data, Type targetType) =>
-        !string.IsNullOrEmpty(data) && targetType != typeof(Bytes)
-        && RenamedMembers.Find(JsonElement.Parse(data, NodeCalls.AnyDepth), values.ContractOf(targetType)) is { } loss
-            ? $"a stored value does not fit its class: {targetType.Name}{loss.Path} {loss.Reason}"
-            : null;
+        : values.ReadStored(((Bytes)data).Span, targetType);
 
     /// <summary>The worker sends the message in place of the input.</summary>
     private string PlaceholderFor(CommitInput input)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Hosting;
@@ -23,7 +24,22 @@ internal sealed record Build(Action<IServiceCollection> Add)
     public static Build Of<TEvent>(string group = "mail", TopicStart? from = null) =>
         new(services => services.AddConsumer<Reader<TEvent>>(group, options => options.From = from));
 
+    public static Build Publishing<TEvent>() => new(services => services.AddEvents<TEvent>());
+
     public Build And(Action<IServiceCollection> more) => this with { Add = Add + more };
+
+    /// <summary>Adds each line that a refusal prints.</summary>
+    public Build DeclaringAsIn(string refusal) => this with
+    {
+        Declare = Declare + (service =>
+        {
+            foreach (Match line in Regex.Matches(refusal, @"service\.(AcceptChange|TakeOver)\((?:from: )?""([^""]+)""\)"))
+            {
+                var text = line.Groups[2].Value;
+                _ = line.Groups[1].Value == "TakeOver" ? service.TakeOver(text) : service.AcceptChange(text);
+            }
+        }),
+    };
 
     private sealed class Reader<TEvent> : ITopicHandler<TEvent>
     {
@@ -90,6 +106,12 @@ internal sealed class Builds(Action<IServiceCollection> connect) : IDisposable
             throw;
         }
     }
+
+    public async Task<string> RefusalOfAsync(Build build) =>
+        (await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(build))).Message;
+
+    /// <summary>Starts a build that is refused at first, with the lines that its refusal prints.</summary>
+    public async Task<IHost> StartDeclaredAsync(Build build) => await StartAsync(build.DeclaringAsIn(await RefusalOfAsync(build)));
 
     /// <summary>Runs a build until it is ready, and stops it.</summary>
     public async Task DeployAsync(Build build)

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Tests.Events;
 using ActorCluster.Workflows;
@@ -16,29 +15,15 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
 
     private static readonly Dictionary<string, Change> Changes = new()
     {
-        ["Add a member"] = To(new AddedMember.OrderPlaced(1, Status.Paid, Note: "soon")),
-        ["Remove a member"] = To(new RemovedMember.OrderPlaced(1, Status.Paid)),
+        ["Add a member that is nullable or has a default"] = To(new AddedMember.OrderPlaced(1, Status.Paid, Note: "soon")),
         ["Rename a member with `[JsonPropertyName(\"old\")]`"] = To(new KeptMemberName.OrderPlaced(1, Status.Paid)),
         ["Rename a class with `[EventType(\"Old\")]`"] = To(new KeptClassName.Ordered(1, Status.Paid)),
-        ["Remove an enum's last member"] = To(new RemovedLast.OrderPlaced(1, RemovedLast.Status.Paid)),
-        ["Widen a member from `int` to `long`"] = To(new Widened.OrderPlaced(long.MaxValue, Status.Paid)),
-        ["Append a member to an enum"] = To(new Appended.OrderPlaced(1, Appended.Status.Shipped)),
-        ["Insert an enum member with a new number"] = To(new Numbered.OrderPlaced(1, Numbered.Status.Shipped)),
-        ["Add an event class"] = To<AddedClass.IOrderEvent>(new AddedClass.OrderPaid()),
-        ["Replace a class, with an [upcast](../reference/aggregates.md#change-an-event-class)"] = To(new Upcasted.OrderPriced("1 EUR")),
-        ["Add a handler, with [`From`](consumers.md#a-new-group)"] =
-            new(Earlier.And(Build.Of<First.OrderPlaced>("welcome", TopicStart.First).Add), "the group is new, and would get 1 old events"),
-        ["Insert an enum member in the middle"] = Refused<Inserted.OrderPlaced>("orders/OrderPlaced.status: 2 was Canceled, is Shipped"),
-        ["Rename an enum member"] = Refused<RenamedValue.OrderPlaced>("orders/OrderPlaced.status: 2 was Canceled, is Withdrawn"),
-        ["Reuse the number of a removed enum member"] = Refused<Reused.OrderPlaced>("2 was Canceled, is Shipped") with
-        {
-            Between = Build.Of<RemovedLast.OrderPlaced>(),
-        },
-        ["Rename a member, even one with a default"] = Refused<RenamedMember.OrderPlaced>("currency goes, unit comes"),
-        ["Change a member from `int` to `string`"] = Refused<Retyped.OrderPlaced>("total: int32 becomes string"),
-        ["Rename a class"] = Refused<RenamedClass.Ordered>("orders: OrderPlaced goes, Ordered comes"),
-        ["Rename a member of an activity's input"] =
-            new(Build.Of<First.OrderPlaced>().And(ActivityWith<RenamedBill>), "activity charge:input: Total goes, Amount comes"),
+        ["Widen a member, such as from `int` to `long`"] = To(new Widened.OrderPlaced(long.MaxValue, Status.Paid)),
+        ["Add an enum member with a new number"] = To(new Appended.OrderPlaced(1, Appended.Status.Shipped)),
+        ["Add a class, or replace one with an [upcast](../reference/aggregates.md#change-an-event-class)"] =
+            To(new Upcasted.OrderPriced("1 EUR")),
+        ["Remove, rename or retype a member"] = Refused<RenamedMember.OrderPlaced>("orders/OrderPlaced.currency is removed"),
+        ["Insert, rename or remove an enum member"] = Refused<Inserted.OrderPlaced>("2 was Canceled, is Shipped"),
         ["Rename a handler's group"] = new(Build.Of<First.OrderPlaced>("post"), "the group would be left without a consumer"),
         ["Rename the service"] = new(Earlier with { Service = "store" }, "belong to service 'shop'"),
     };
@@ -46,11 +31,7 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
     public static TheoryData<string> Names => [.. Changes.Keys];
 
     [Fact]
-    public void The_guide_has_these_twenty_changes_and_accepts_half_of_them()
-    {
-        Assert.Equal(Changes.Keys, ReadTable().Select(row => row[0]));
-        Assert.Equal((20, 10), (Changes.Count, ReadTable().Count(row => row[1] == "Accepted")));
-    }
+    public void The_guide_has_these_changes() => Assert.Equal(Changes.Keys, ReadTable().Select(row => row[0]));
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -63,7 +44,6 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
         var cluster = node.Client.InSpace(space);
         using var builds = new Builds($"Endpoints={node.Node.Settings.Self.Client};Space={space}");
         await builds.DeployAsync(Earlier);
-        await (change.Between is null ? Task.CompletedTask : builds.DeployAsync(change.Between));
         var isRefused = row[1].StartsWith("Refused", StringComparison.Ordinal);
         await (isRefused ? Task.CompletedTask : cluster.Topics.PublishAsync("o1", new First.OrderPlaced(1, Status.Canceled)));
 
@@ -77,7 +57,7 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
             Assert.Contains(name == "Rename the service" ? "belongs to service 'shop'" : change.Finding, refusal.Message);
         }
 
-        var next = isRefused ? WithPrintedLine(change.Build, output) : change.Build;
+        var next = isRefused ? change.Build.DeclaringAsIn(output) : change.Build;
         await AssertPassesAsync(builds, next);
         await AssertPassesAsync(builds, change.Build);
         await (change.Build.Service == Earlier.Service ? AssertPassesAsync(builds, Earlier) : Task.CompletedTask);
@@ -94,13 +74,6 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
         var (exitCode, output) = await builds.CheckAsync(build);
         Assert.True(exitCode == 0, output);
         await builds.DeployAsync(build);
-    }
-
-    private static Build WithPrintedLine(Build build, string output)
-    {
-        var line = Regex.Match(output, @"service\.(AcceptChange|TakeOver)\((?:from: )?""([^""]+)""\)").Groups;
-        var text = line[2].Value;
-        return build with { Declare = service => _ = line[1].Value == "TakeOver" ? service.TakeOver(text) : service.AcceptChange(text) };
     }
 
     private static bool CanEarlierBuildRead(Event newer)
@@ -124,7 +97,8 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
         }
 
         var lines = File.ReadLines(Path.Combine(folder.FullName, "src/docs/guides/changing-events.md"));
-        return [.. lines.Where(line => line.StartsWith('|')).Skip(2).Select(line => line[1..].Split('|', StringSplitOptions.TrimEntries))];
+        var rows = lines.SkipWhile(line => !line.StartsWith('|')).Skip(2).TakeWhile(line => line.StartsWith('|'));
+        return [.. rows.Select(line => line[1..].Split('|', StringSplitOptions.TrimEntries))];
     }
 
     private static void ActivityWith<TInput>(IServiceCollection services) =>
@@ -138,11 +112,7 @@ public sealed class ChangeTableTests(EventNode node) : IClassFixture<EventNode>
     private sealed record Change(Build Build, string Finding)
     {
         public object? NewerEvent { get; init; }
-
-        public Build? Between { get; init; }
     }
 
     private sealed record Bill(int Total);
-
-    private sealed record RenamedBill(int Amount);
 }

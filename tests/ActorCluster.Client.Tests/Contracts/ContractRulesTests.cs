@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Values.Serialization;
 using Xunit;
@@ -25,31 +26,39 @@ public sealed class ContractRulesTests
     [InlineData(typeof(decimal), typeof(double), "x: decimal becomes double")]
     [InlineData(typeof(Guid?), typeof(string), "")]
     [InlineData(typeof(string), typeof(Guid), "x: string becomes guid")]
-    [InlineData(typeof(int[]), typeof(ImmutableHashSet<long>), "")]
+    [InlineData(typeof(double), typeof(decimal), "x: double becomes decimal")]
+    [InlineData(typeof(long), typeof(double), "x: int64 becomes double")]
+    [InlineData(typeof(DateTime), typeof(DateTimeOffset), "x: datetime becomes datetimeoffset")]
+    [InlineData(typeof(int[]), typeof(ImmutableList<long>), "")]
+    [InlineData(typeof(int[]), typeof(ImmutableHashSet<int>), "x: list becomes set")]
     [InlineData(typeof(int), typeof(List<int>), "x: int32 becomes list")]
-    [InlineData(typeof(int), typeof(JsonElement), "")]
-    [InlineData(typeof(Box<int>), typeof(Converted), "")]
+    [InlineData(typeof(int), typeof(JsonElement), "x: int32 becomes opaque")]
+    [InlineData(typeof(Box<int>), typeof(Converted), "x: object becomes opaque")]
     [InlineData(typeof(Status), typeof(Moved), "x: Canceled was 2, is 7")]
     [InlineData(typeof(Status), typeof(KeptName), "")]
     [InlineData(typeof(IReadOnlySet<Status?>), typeof(List<Inserted.Status?>), "x[]: 2 was Canceled, is Shipped")]
     [InlineData(typeof(Dictionary<int, Status>), typeof(ReadOnlyDictionary<string, Reused.Status>), "x[]: 2 was Canceled, is Shipped")]
     [InlineData(typeof(Dictionary<Status, int>), typeof(Dictionary<Inserted.Status, int>), "")]
-    [InlineData(typeof(Dictionary<Status, int>), typeof(Dictionary<Reused.Status, int>), "x{}: Canceled goes, Shipped comes")]
+    [InlineData(typeof(Dictionary<Status, int>), typeof(Dictionary<Reused.Status, int>), "x{}: Canceled is removed")]
     [InlineData(typeof(ByName<Status>), typeof(ByName<Inserted.Status>), "")]
     [InlineData(typeof(Box<Status>), typeof(ByName<Status>), "")]
     [InlineData(typeof(Box<Status>), typeof(ByName<Inserted.Status>), "x.value: 2 was Canceled, is Shipped")]
     [InlineData(typeof(Tree<int>), typeof(Tree<bool>), "x.value: int32 becomes boolean")]
-    [InlineData(typeof(Box<int>), typeof(Demanding), "x.note: is new and required")]
+    [InlineData(typeof(Box<int>), typeof(Demanding), "x.note: is new and has no default")]
     [InlineData(typeof(Box<int>), typeof(Computing), "")]
-    [InlineData(typeof(Computing), typeof(Tree<int>), "")]
-    [InlineData(typeof(Payment), typeof(Tender), "x: card goes, credit comes")]
-    [InlineData(typeof(Payment), typeof(Labeled), "x: $type goes, kind comes")]
-    [InlineData(typeof(Box<int>), typeof(Abstract), "x.$type: is new and required")]
+    [InlineData(typeof(Computing), typeof(Tree<int>), "x.children: is new and has no default")]
+    [InlineData(typeof(Payment), typeof(Tender), "x#card is removed")]
+    [InlineData(typeof(Payment), typeof(Labeled), "x.$type is removed")]
+    [InlineData(typeof(Box<int>), typeof(Abstract), "x.$type: is new and has no default")]
     [InlineData(typeof(Chain), typeof(Box<string>), "x.value: recursive becomes string")]
     [InlineData(typeof(Box<string>), typeof(Chain), "x.value: string becomes recursive")]
     [InlineData(typeof(Chain), typeof(Box<Chain>), "")]
     [InlineData(typeof(Money?), typeof(Money), "x: object? becomes object")]
     [InlineData(typeof(Money?), typeof(Box<int>), "")]
+    [InlineData(typeof(Box<int>), typeof(Initialized), "")]
+    [InlineData(typeof(Box<int>), typeof(Stamped), "x.id: is new and has no default")]
+    [InlineData(typeof(Box<(int, int)>), typeof(Sized), "")]
+    [InlineData(typeof(Sized), typeof(Turned), "x.value: (Width, Height) becomes (Height, Width)")]
     public void A_type_replaces_another(Type before, Type after, string intent) =>
         Assert.Equal(intent, IntentsOf(ContractOf(after), ContractHistory.Empty.After(ContractOf(before), NothingDeclared)));
 
@@ -60,7 +69,34 @@ public sealed class ContractRulesTests
         var history = ContractHistory.Empty.After(ContractOf(typeof(Status), values), NothingDeclared);
 
         Assert.Equal("", IntentsOf(ContractOf(typeof(Inserted.Status), values), history));
-        Assert.Equal("x: Canceled goes, Withdrawn comes", IntentsOf(ContractOf(typeof(RenamedValue.Status), values), history));
+        Assert.Equal("x: Canceled is removed", IntentsOf(ContractOf(typeof(RenamedValue.Status), values), history));
+    }
+
+    [Fact]
+    public void A_naming_policy_changes_an_enum_s_stored_names()
+    {
+        var plain = ValueSerializer.For(new() { Converters = { new JsonStringEnumConverter() } });
+        var shouting = ValueSerializer.For(new() { Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseUpper) } });
+        var history = ContractHistory.Empty.After(ContractOf(typeof(Status), plain), NothingDeclared);
+
+        Assert.Equal("x: Placed becomes PLACED, and 2 more", IntentsOf(ContractOf(typeof(Status), shouting), history));
+    }
+
+    [Fact]
+    public void A_rollback_forgets_no_member()
+    {
+        var history = new[] { typeof(Box<int>), typeof(Initialized), typeof(Box<int>) }
+            .Aggregate(ContractHistory.Empty, (earlier, type) => earlier.After(ContractOf(type), NothingDeclared));
+
+        Assert.Equal("x.tags is removed", IntentsOf(ContractOf(typeof(Box<long>)), history));
+    }
+
+    [Fact]
+    public void A_history_that_unpacks_without_end_is_damaged()
+    {
+        var huge = ContractHistory.Empty with { Accepted = [new string('a', 33 << 20)] };
+
+        Assert.Contains("too large", Assert.Throws<ActorClusterException>(() => ContractHistory.Decode(huge.Encode())).Message);
     }
 
     [Fact]
@@ -98,7 +134,7 @@ public sealed class ContractRulesTests
                 var values = names.Index().ToDictionary(each => $"{each.Index}", each => new[] { each.Item });
                 var build = new BuildContract(new() { ["x"] = new(Shape.Enum) { Values = values } }, []);
                 var isSafe = deployed.TrueForAll(old => old.Zip(names).All(pair => pair.First == pair.Second));
-                Assert.True(isSafe == (IntentsOf(build, history) == ""), $"seed {seed}, step {step}");
+                Assert.True(isSafe == (!IntentsOf(build, history).Contains(" was ")), $"seed {seed}, step {step}");
                 if (isSafe)
                 {
                     deployed.Add(names);
@@ -125,6 +161,20 @@ public sealed class ContractRulesTests
     {
         public required string Note { get; init; }
     }
+
+    private sealed record Initialized(int Value)
+    {
+        public List<string> Tags { get; init; } = [];
+    }
+
+    private sealed record Stamped(int Value)
+    {
+        public Guid Id { get; init; } = Guid.NewGuid();
+    }
+
+    private sealed record Sized((int Width, int Height) Value);
+
+    private sealed record Turned((int Height, int Width) Value);
 
     private sealed record Computing(int Value)
     {

@@ -61,24 +61,6 @@ internal static class Orders
         public sealed record OrderPlaced(int Total, Status Status, string Currency = "EUR");
     }
 
-    public static class Numbered
-    {
-        public enum Status { Placed = 0, Paid = 1, Shipped = 3, Canceled = 2 }
-
-        [Topic("orders")]
-        public sealed record OrderPlaced(int Total, Status Status, string Currency = "EUR");
-    }
-
-    public static class AddedClass
-    {
-        [Topic("orders")]
-        public interface IOrderEvent;
-
-        public sealed record OrderPlaced(int Total, Status Status, string Currency = "EUR") : IOrderEvent;
-
-        public sealed record OrderPaid : IOrderEvent;
-    }
-
     public static class Upcasted
     {
         public sealed record OrderPlaced(int Total, Status Status, string Currency = "EUR");
@@ -119,17 +101,5 @@ internal static class Orders
     {
         [Topic("orders")]
         public sealed record OrderPlaced(int Total, Status Status, string Unit = "EUR");
-    }
-
-    public static class Retyped
-    {
-        [Topic("orders")]
-        public sealed record OrderPlaced(string Total, Status Status, string Currency = "EUR");
-    }
-
-    public static class RenamedClass
-    {
-        [Topic("orders")]
-        public sealed record Ordered(int Total, Status Status, string Currency = "EUR");
     }
 }

@@ -59,6 +59,7 @@ public sealed partial class HistoryTests
             "EarlierColumns: AggregateTable DbContextServices",
             "EarlierCommitKinds: CommitService CommitsFeature",
             "EarlierCommits: WorkflowExtensions",
+            "EarlierContracts: Contract ContractHistory",
             "EarlierDefaults: ActivityRunner AppendGuard CommitSteps HeldItem MistakeException NamedWorker OpenStream Refusals "
                 + "ServiceIdentity TurnDecisions WorkerStream",
             "EarlierInstanceRules: CurrentVersion Instance LeasedWorkQuery",

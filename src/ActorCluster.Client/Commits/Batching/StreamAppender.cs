@@ -106,6 +106,7 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId, StreamCond
     private async Task<AppendResult> AppendTogetherAsync(List<Proposal> proposals, CancellationToken cancellation)
     {
         var first = proposals[0];
+        await WriteClaims.RequireAsync(calls, first.Request.Topic, claims: true, cancellation).ConfigureAwait(false);
         var requests = Joined(proposals);
         var attempts = new Attempts(_calls, Repetition.Idempotent) { Call = PublishCall.RouteOf(first.Request.Topic) };
 

@@ -8,12 +8,17 @@ namespace ActorCluster.Client.Hosting.Contracts;
 internal sealed class ContractBuilder
 {
     private readonly List<(string Key, Shape Shape)> _roots = [];
-    private readonly HashSet<DeclaredTopic> _topics = [];
+    private readonly Dictionary<DeclaredTopic, TopicRoles> _topics = [];
     private readonly ValueSerializer _values;
 
     private ContractBuilder(ValueSerializer values) => _values = values;
 
     public List<ServedName> Names { get; } = [];
+
+    /// <summary>They have owners too, but no part in the contract.</summary>
+    public List<string> Schedules { get; } = [];
+
+    public IReadOnlyCollection<DeclaredTopic> Topics => _topics.Keys;
 
     public static void Add(IServiceCollection services, Func<IServiceProvider, ContractBuilder, Task> describe) =>
         services.AddSingleton(new Registration(describe));
@@ -36,11 +41,11 @@ internal sealed class ContractBuilder
         return builder;
     }
 
-    public void AddTopic(DeclaredTopic? topic)
+    public void AddTopic(DeclaredTopic? topic, TopicRoles roles)
     {
         if (topic is not null)
         {
-            _topics.Add(topic);
+            _topics[topic] = _topics.GetValueOrDefault(topic) | roles;
         }
     }
 
@@ -50,11 +55,25 @@ internal sealed class ContractBuilder
     public Contract Build()
     {
         var topics =
-            from topic in _topics.OrderBy(each => each.Root.FullName, StringComparer.Ordinal)
+            from topic in Topics.OrderBy(each => each.Root.FullName, StringComparer.Ordinal)
             from stored in topic.Classes.SelectMany(each => each.StoredClasses)
             group ($"/{stored.Key}", Shapes.Of(stored.Value, _values)) by topic.Name into events
             select (events.Key, new Shape(Shape.Object) { Parts = Shape.Sorted(events) });
-        return new(Shape.Sorted(topics.Concat(_roots)), [.. Names.Select(name => $"{name}").Distinct().Order(StringComparer.Ordinal)]);
+        var roots = Shape.Sorted(topics.Concat(_roots));
+        return new(roots, [.. Names.Select(name => $"{name}").Distinct().Order(StringComparer.Ordinal)])
+        {
+            Topics = BuildTopics.Of([.. roots.Where(root => Contract.IsTopic(root.Key)).Select(root => UseOf(root.Key, root.Value))]),
+        };
+    }
+
+    /// <summary>It has no defaults, because those can differ between two instances of one build.</summary>
+    private TopicUse UseOf(string topic, Shape events)
+    {
+        var declared = _topics.Where(each => each.Key.Name == topic).ToList();
+        var current = declared.SelectMany(each => each.Key.Classes).Select(each => $"/{each.Name}").ToHashSet();
+        var classes = events.Parts!.ToDictionary(part => part.Key, part => part.Value with { IsRemoved = !current.Contains(part.Key) });
+        var roles = declared.Aggregate(TopicRoles.None, (all, each) => all | each.Value);
+        return new(topic, roles, (events with { Parts = classes }).With(shape => shape with { Default = null }));
     }
 
     private sealed record Registration(Func<IServiceProvider, ContractBuilder, Task> Describe);

@@ -1,6 +1,6 @@
 namespace ActorCluster.Client.Hosting.Contracts;
 
-/// <summary>A change that gives stored data another meaning.</summary>
+/// <summary>A change of a contract that is no addition.</summary>
 /// <param name="Intent">Describes it. A service declares the change with exactly this text.</param>
 /// <param name="Remedy">How to avoid it.</param>
 internal sealed record MeaningChange(string Intent, string Remedy)
@@ -12,42 +12,28 @@ internal sealed record MeaningChange(string Intent, string Remedy)
 }
 
 /// <summary>
-/// A build may add or remove, but a change of a meaning must be declared. Members are compared with the build that has started last. Enum
-/// numbers are compared with all builds, because a removed number is still stored:
-/// <code>
-/// build 1  Placed, Paid, Canceled
-/// build 2  Placed, Paid              accepted
-/// build 3  Placed, Paid, Shipped     "2 was Canceled, is Shipped"
-/// </code>
+/// A build may only add to the <see cref="ContractUnion"/>, and must declare all else. An addition is a new topic, class or enum value, a
+/// member that has a default, or a wider type from the list here.
 /// </summary>
 internal static class ContractRules
 {
-    private const string KeepNumbers = "Give the earlier members their numbers";
     private const string Upcast = "Keep the type, add an upcast or a version";
 
-    /// <summary>For each kind, the other kinds that read all its stored values.</summary>
+    /// <summary>For each kind, the other kinds that read all its stored values as equal.</summary>
     private static readonly Dictionary<string, string[]> s_widenings = new()
     {
         ["byte"] = ["int16", "uint16"],
         ["sbyte"] = ["int16"],
-        ["int16"] = ["int32", "single"],
-        ["uint16"] = ["int32", "uint32", "single"],
-        ["int32"] = ["int64", "double", Shape.Enum, Shape.EnumByName],
+        ["int16"] = ["int32"],
+        ["uint16"] = ["int32", "uint32"],
+        ["int32"] = ["int64", "double"],
         ["uint32"] = ["int64", "uint64", "double"],
-        ["int64"] = ["int128", "decimal"],
-        ["uint64"] = ["int128", "uint128", "decimal"],
-        ["int128"] = ["biginteger"],
-        ["single"] = ["double"],
-        ["double"] = ["decimal"],
-        ["dateonly"] = ["datetime"],
-        ["datetime"] = ["datetimeoffset"],
-        ["datetimeoffset"] = ["string"],
-        ["timeonly"] = ["string"],
-        ["timespan"] = ["string"],
+        ["int64"] = ["decimal"],
+        ["uint64"] = ["decimal"],
         ["guid"] = ["string"],
         ["char"] = ["string"],
-        ["uri"] = ["string"],
-        ["version"] = ["string"],
+        [Shape.Enum] = [Shape.EnumByName],
+        [Shape.EnumByName] = [Shape.Enum],
     };
 
     /// <summary>A contract that was accepted before has no changes, so that rollbacks and overlapping builds work.</summary>
@@ -59,111 +45,110 @@ internal static class ContractRules
         }
 
         var ofNumbers = build.AllShapes().Where(each => each.Shape.Values is not null).SelectMany(each =>
-            RenamedNumbers(each.Path, history.Numbers.GetValueOrDefault(each.Path.ToLowerInvariant()) ?? [], each.Shape.Values!));
-        var ofMembers = build.Roots.Where(root => history.Last.Roots.ContainsKey(root.Key))
-            .SelectMany(root => Compare(root.Key, history.Last.Roots[root.Key], root.Value));
-        return [.. ofNumbers, .. ofMembers];
+            EnumRules.Renamed(each.Path, history.Numbers.GetValueOrDefault(each.Path.ToLowerInvariant()) ?? [], each.Shape.Values!));
+        var ofRoots = history.Last.Roots.SelectMany(root => build.Roots.TryGetValue(root.Key, out var now)
+            ? Compare("", root.Key, root.Value, now)
+            : MustStay(root.Key) && !root.Value.IsRemoved ? [RemovalOfRoot(root.Key)] : []);
+        return [.. ofNumbers, .. ofRoots];
     }
 
-    private static IEnumerable<MeaningChange> RenamedNumbers(
-        string path, Dictionary<string, string[]> stored, Dictionary<string, string[]> now) => InOneLine(path, KeepNumbers,
-            from old in stored
-            where now.TryGetValue(old.Key, out var names) && !names.Intersect(old.Value).Any()
-            orderby old.Key.Length, old.Key
-            select $"{old.Key} was {old.Value[0]}, is {now[old.Key][0]}");
+    /// <summary>The work of a task or a signal that is gone only waits, and the deployment's check finds it.</summary>
+    public static bool MustStay(string root) => Contract.IsTopic(root) || root.StartsWith(Contract.Refusal, StringComparison.Ordinal);
 
-    /// <summary>The stored number would be no member at all.</summary>
-    private static IEnumerable<MeaningChange> MovedNames(string path, Shape old, Shape now) => InOneLine(path, KeepNumbers,
-        from before in old.Values!
-        where !now.Values!.ContainsKey(before.Key)
-        from after in now.Values!
-        where after.Value.Intersect(before.Value).Any()
-        select $"{before.Value[0]} was {before.Key}, is {after.Key}");
+    /// <summary>Whether the application's own code reads an event's JSON, whatever that is.</summary>
+    public static bool IsUpcast(string key, Shape now) => key[0] == '/' && now.Kind == Shape.Opaque;
 
-    /// <summary>One inserted member shifts all later ones. The count keeps a declaration from covering a further change.</summary>
-    private static IEnumerable<MeaningChange> InOneLine(string path, string remedy, IEnumerable<string> changes) => changes.ToList() switch
+    /// <summary>Whether a type reads the values of another, apart from their parts.</summary>
+    public static bool CanRead(string key, Shape old, Shape now)
     {
-        [] => [],
-        [var only] => [new($"{path}: {only}", remedy)],
-        var all => [new($"{path}: {all[0]}, and {all.Count - 1} more", remedy)],
-    };
-
-    private static IEnumerable<MeaningChange> Compare(string path, Shape old, Shape now)
-    {
+        var takesNull = now.IsNullable || now.Kind == "string" || (HasParts(now) && !now.IsStruct);
         var isDescribedAbove = (old.Kind == Shape.Recursive || now.Kind == Shape.Recursive) && HasParts(old) && HasParts(now);
-        if (old.Kind == Shape.Opaque || now.Kind == Shape.Opaque || isDescribedAbove)
+
+        // A key is stored as a string, whatever its type.
+        return isDescribedAbove || (key == "{}" && now.Kind == "string") || ((takesNull || !old.IsNullable) && Widens(old.Kind, now.Kind));
+    }
+
+    private static MeaningChange RemovalOfRoot(string root) => Contract.IsTopic(root)
+        ? new($"topic {root} is removed", "Keep the topic's name if its events still count")
+        : new($"{root} is removed", "Keep the class's name and namespace while running workflows have recorded it");
+
+    private static IEnumerable<MeaningChange> Compare(string parent, string key, Shape old, Shape now)
+    {
+        var path = parent + key;
+        if (IsUpcast(key, now))
         {
             return [];
         }
 
-        // A key is stored as a string, whatever its type.
-        var isKeyAsString = path.EndsWith("{}", StringComparison.Ordinal) && now.Kind == "string";
-        if (!isKeyAsString && !CanRead(old, now))
+        if (!CanRead(key, old, now))
         {
             return [new($"{path}: {NameOf(old)} becomes {NameOf(now)}", Upcast)];
         }
 
-        return (old.Kind, now.Values) switch
-        {
-            (Shape.Enum, not null) => MovedNames(path, old, now),
-            (Shape.EnumByName, not null) => Replaced(path, NamesOf(old), NamesOf(now), "Keep the name with [JsonStringEnumMemberName]"),
-            _ => CompareParts(path, old.Parts ?? [], now.Parts ?? []),
-        };
-
-        static List<string> NamesOf(Shape shape) => [.. shape.Values!.Values.SelectMany(names => names)];
+        return [.. CompareFacts(path, old, now), .. EnumRules.Compare(path, old, now), .. CompareParts(path, old, now)];
 
         static string NameOf(Shape shape) => shape.IsNullable ? $"{shape.Kind}?" : shape.Kind;
     }
 
-    private static bool HasParts(Shape shape) => shape.Kind is Shape.Object or Shape.List or Shape.Map or Shape.Recursive;
-
-    private static IEnumerable<MeaningChange> CompareParts(string path, Dictionary<string, Shape> old, Dictionary<string, Shape> now)
+    private static IEnumerable<MeaningChange> CompareFacts(string path, Shape old, Shape now)
     {
-        List<MeaningChange> changes =
-        [
-            .. Replaced(path, Named(old, '.'), Named(now, '.'), "Keep the name with [JsonPropertyName]"),
-            .. Replaced(path, Named(old, '/'), Named(now, '/'), "Keep the name with [EventType], add an upcast", StringComparer.Ordinal),
-            .. Replaced(path, Named(old, '#'), Named(now, '#'), "Keep the name in [JsonDerivedType]", StringComparer.Ordinal),
-        ];
-        foreach (var (key, part) in now)
+        // Without the values, because an initializer can give each machine another one.
+        if (old.Default != now.Default && (old.Default is not null || old.IsAdded))
         {
-            // The serializer reads the names of members in any case.
-            var comparison = key[0] == '.' ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-            if ((old.GetValueOrDefault(key) ?? old.FirstOrDefault(each => each.Key.Equals(key, comparison)).Value) is { } before)
-            {
-                changes.AddRange(Compare(path + key, before, part));
-            }
-            else if (part.IsRequired)
-            {
-                changes.Add(new($"{path}{key}: is new and required", "Make it optional"));
-            }
+            yield return new($"{path}: the default changes", $"Keep {old.Default ?? "none"}, which data without the member has meant");
         }
 
-        return changes;
-
-        static List<string> Named(Dictionary<string, Shape> parts, char sort) =>
-            [.. parts.Keys.Where(key => key[0] == sort).Select(key => key[1..])];
-    }
-
-    private static IEnumerable<MeaningChange> Replaced(
-        string path, List<string> old, List<string> now, string remedy, StringComparer? comparer = null)
-    {
-        var gone = string.Join(", ", old.Except(now, comparer ?? StringComparer.OrdinalIgnoreCase));
-        var come = string.Join(", ", now.Except(old, comparer ?? StringComparer.OrdinalIgnoreCase));
-        return gone.Length > 0 && come.Length > 0 ? [new($"{path}: {gone} goes, {come} comes", remedy)] : [];
-    }
-
-    private static bool CanRead(Shape old, Shape now)
-    {
-        var takesNull = now.IsNullable || now.Kind == "string" || (HasParts(now) && !now.IsStruct);
-        return (takesNull || !old.IsNullable) && old.Kind switch
+        if (old.TupleNames is not null && old.TupleNames != now.TupleNames)
         {
-            Shape.Enum => now.Kind is Shape.Enum or Shape.EnumByName or "int32" or "int64",
-            Shape.EnumByName => now.Kind is Shape.Enum or Shape.EnumByName or "string",
-            _ => Widens(old.Kind, now.Kind),
-        };
+            yield return new($"{path}: ({old.TupleNames}) becomes ({now.TupleNames})", "Keep the names: only their positions are stored");
+        }
+
+        if (old.KeepsDuplicates && now is { Kind: Shape.List, KeepsDuplicates: false })
+        {
+            yield return new($"{path}: list becomes set", Upcast);
+        }
+
+        if (now.IsRequired && !old.IsRequired && old.IsAdded)
+        {
+            yield return new($"{path}: becomes required", "Leave it optional");
+        }
     }
 
-    private static bool Widens(string from, string to) =>
-        from == to || (s_widenings.GetValueOrDefault(from) ?? []).Any(wider => Widens(wider, to));
+    private static IEnumerable<MeaningChange> CompareParts(string path, Shape old, Shape now)
+    {
+        if (old.Parts is null || now.Parts is null)
+        {
+            yield break;
+        }
+
+        foreach (var (key, _) in old.Parts.Where(part => !part.Value.IsRemoved && Shape.KeyIn(now.Parts, part.Key) is null))
+        {
+            yield return key[0] switch
+            {
+                '/' => new($"{path}{key} is removed, and its events are skipped", "Keep the name with [EventType], add an upcast"),
+                ':' => new($"{path}{key} is removed", "Keep the name while stored work has it"),
+                '#' => new($"{path}{key} is removed", "Keep the name in [JsonDerivedType]"),
+                _ => new($"{path}{key} is removed", "Keep the name with [JsonPropertyName], add an upcast"),
+            };
+        }
+
+        foreach (var (key, part) in now.Parts)
+        {
+            var before = Shape.PartIn(old.Parts, key);
+            if (key[0] == '.' && before is null or { IsRemoved: true } && (part.IsRequired || part.Default is null))
+            {
+                yield return new($"{path}{key}: is new and has no default", "Make it nullable or give it a default, without required");
+            }
+
+            foreach (var change in before is null ? [] : Compare(path, key, before, part))
+            {
+                yield return change;
+            }
+        }
+    }
+
+    private static bool HasParts(Shape shape) => shape.Kind is Shape.Object or Shape.List or Shape.Map or Shape.Recursive;
+
+    private static bool Widens(string from, string to) => from == to || (s_widenings.GetValueOrDefault(from) ?? [])
+        .Any(wider => wider == to || (!from.StartsWith(Shape.Enum, StringComparison.Ordinal) && Widens(wider, to)));
 }

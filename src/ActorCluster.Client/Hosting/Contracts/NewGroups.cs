@@ -25,6 +25,11 @@ internal sealed class NewGroups(string service, ContractHistory history, Contrac
             ? Describe(consumer, "the topic has events")
             : null;
 
+    /// <summary>For an embedded node that cannot be asked yet, and whose refused start would leave nobody serving.</summary>
+    public string? RefusalWithoutAsking(IEnumerable<ConsumerDefinition> consumers) => history.HasAccepted(build)
+        ? null
+        : consumers.Where(LacksStart).Select(consumer => Describe(consumer, "the topic may have events")).FirstOrDefault();
+
     /// <summary>Asks the cluster only about new groups without a start.</summary>
     /// <exception cref="ActorClusterException">The cluster cannot tell.</exception>
     public async Task<List<string>> FindRefusalsAsync(

@@ -5,12 +5,13 @@ using ActorCluster.Client.Values;
 namespace ActorCluster.Client.Hosting.Contracts;
 
 /// <summary>A name under which a build takes work. Its text is the one in the cluster's list of services.</summary>
-/// <param name="Kind">group, workflow, activity, entity or signal.</param>
-/// <param name="Name">Only a group's name is case-sensitive.</param>
+/// <param name="Kind">group, workflow, activity, entity, signal, topic or schedule.</param>
+/// <param name="Name">Only those of groups and schedules are case-sensitive.</param>
 /// <param name="Topic">Null unless it is a group.</param>
 internal sealed partial record ServedName(string Kind, string Name, string? Topic = null)
 {
     public const string Group = "group";
+    public const string Schedule = "schedule";
     public const string Signal = "signal";
 
     /// <summary>Null for the space of the host's client.</summary>
@@ -19,7 +20,7 @@ internal sealed partial record ServedName(string Kind, string Name, string? Topi
     /// <summary>The line that declares the end of this name.</summary>
     public string Farewell => $"{this} is left behind";
 
-    private StringComparison Comparison => Kind == Group ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
+    private StringComparison Comparison => Kind is Group or Schedule ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
 
     /// <summary>Leaves out the names of task hubs, which only other programs use.</summary>
     public static IEnumerable<ServedName> AllIn(IEnumerable<string> texts) =>

@@ -2,6 +2,7 @@ using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -33,6 +34,7 @@ internal sealed class ServiceContract : IHostedWork
     private readonly ClusterCalls? _calls;
     private readonly ClusterCalls? _briefCalls;
     private readonly Lazy<Task<Contract>> _build;
+    private IReadOnlyCollection<DeclaredTopic> _topics = [];
     private volatile string? _refusal;
     private volatile string? _earlierNode;
     private volatile WorkProblem? _failure;
@@ -62,6 +64,9 @@ internal sealed class ServiceContract : IHostedWork
     /// <summary>Null unless the client or a database of the host remembers another cluster.</summary>
     public string? Stranger => _calls?.Ancestry?.Problem
         ?? _services.GetServices<IClusterMemory>().Select(memory => memory.Problem).FirstOrDefault(problem => problem is not null);
+
+    /// <summary>Names the build's topics in the instance's reports; null until they are known.</summary>
+    public string? TopicsId { get; private set; }
 
     private WorkPart Part => new(PartKind.Worker, Subject, _refusal is { } text ? new(ProblemCause.Setup, text) : _failure ?? NotCompared);
 
@@ -102,10 +107,17 @@ internal sealed class ServiceContract : IHostedWork
     {
         var build = await BuildAsync().ConfigureAwait(false);
         var onlyWarns = OnlyWarns;
+        var consumers = _services.GetServices<ConsumerDefinition>().ToList();
         return histories =>
         {
             var stored = _identity.Lineage.Select(histories.GetValueOrDefault).FirstOrDefault(each => each is not null);
-            if (!onlyWarns && RefusalOf(build, ContractHistory.Decode(stored ?? "")) is { } refusal)
+            var uses =
+                from each in histories
+                from use in ContractHistory.Decode(each.Value).Builds?.LastOrDefault()?.Uses ?? []
+                select new ServiceUse(each.Key, use, IsOwner: false);
+            var known = new KnownContract(_identity, Version: 0, ContractHistory.Decode(stored ?? ""), [.. uses]);
+            var groups = new NewGroups(_identity.Name, known.History, build);
+            if (!onlyWarns && (RefusalOf(build, known) ?? groups.RefusalWithoutAsking(consumers)) is { } refusal)
             {
                 throw new InvalidOperationException(refusal);
             }
@@ -134,7 +146,15 @@ internal sealed class ServiceContract : IHostedWork
     private async Task<Contract> BuildAsync()
     {
         using var ownSpace = SpaceScope.Replace(null);
-        return _calls is null ? new([], []) : (await ContractBuilder.OfAsync(_services, _calls.Values).ConfigureAwait(false)).Build();
+        if (_calls is null)
+        {
+            return new([], []);
+        }
+
+        var builder = await ContractBuilder.OfAsync(_services, _calls.Values).ConfigureAwait(false);
+        var build = builder.Build();
+        (_topics, TopicsId) = (builder.Topics, build.Topics.Id);
+        return build;
     }
 
     private string? RefusalOf(Contract build, ContractHistory history)
@@ -142,8 +162,21 @@ internal sealed class ServiceContract : IHostedWork
         var undeclared = ContractRules.ChangesOf(build, history).FindAll(each => !_identity.Options.Changes.Contains(each.Intent));
         return undeclared.Count == 0
             ? null
-            : $"this build of service '{_identity.Name}' would change the meaning of stored data. Declarations go into "
-                + $"AddActorClusterService.{Environment.NewLine}{string.Join(Environment.NewLine, undeclared)}";
+            : $"this build of service '{_identity.Name}' does more than add to what its builds have stored. Declarations go into "
+                + "AddActorClusterService. They convert nothing: a stored value that no longer fits reads as its member's default."
+                + $"{Environment.NewLine}{string.Join(Environment.NewLine, undeclared)}";
+    }
+
+    private string? RefusalOf(Contract build, KnownContract stored)
+    {
+        var ofOwnData = RefusalOf(build, stored.History);
+        if (stored.ReadersOf(build).FindBrokenReaders(_identity.Options.Changes) is not [_, ..] broken)
+        {
+            return ofOwnData;
+        }
+
+        var ofReaders = $"this build of service '{_identity.Name}' removes or changes what other services read. {ReaderRules.Steps}.";
+        return string.Join(Environment.NewLine, broken.Prepend(ofReaders).Append(ofOwnData).OfType<string>());
     }
 
     private async Task<string?> RefusalOfGroupsAsync(
@@ -188,7 +221,7 @@ internal sealed class ServiceContract : IHostedWork
         }
     }
 
-    private async Task<(long Version, ContractHistory History)> CompareAsync(ClusterCalls calls, CancellationToken cancellation)
+    private async Task<KnownContract> CompareAsync(ClusterCalls calls, CancellationToken cancellation)
     {
         // Unlike a refusal of the contract, this ends when the nodes are updated.
         _earlierNode = _isCompared ? null : await ServiceFormat.FindEarlierNodeAsync(calls, cancellation).ConfigureAwait(false);
@@ -207,8 +240,8 @@ internal sealed class ServiceContract : IHostedWork
         }
 
         var build = await _build.Value.ConfigureAwait(false);
-        var stored = await new ContractCalls(calls, _identity).ReadAsync(cancellation).ConfigureAwait(false);
-        var refusal = RefusalOf(build, stored.History)
+        var stored = await ReadAsync(calls, cancellation).ConfigureAwait(false);
+        var refusal = RefusalOf(build, stored)
             ?? (_isCompared ? null : await RefusalOfGroupsAsync(build, stored.History, calls, cancellation).ConfigureAwait(false));
         if (refusal is not null && !OnlyWarns)
         {
@@ -226,6 +259,17 @@ internal sealed class ServiceContract : IHostedWork
             _log.LogWarning("Outside the Development environment the start would fail, because {Refusal}", refusal);
         }
 
+        if (!_isCompared && refusal is null)
+        {
+            foreach (var unpublished in stored.ReadersOf(build).FindUnpublished())
+            {
+                _log.LogWarning("Service {Service} may miss events or values: {Finding}", _identity.Name, unpublished);
+            }
+
+            DeclaredChanges.Apply(build, _topics, stored.History.After(build, _identity.Options.Changes).Last.Roots, calls.Values);
+            LaterNumbers.Guard(_calls!, build, async token => (await ReadAsync(_calls!, token).ConfigureAwait(false)).History);
+        }
+
         _isCompared = true;
         if (_refusal is null)
         {
@@ -235,11 +279,14 @@ internal sealed class ServiceContract : IHostedWork
         return stored;
     }
 
+    private Task<KnownContract> ReadAsync(ClusterCalls calls, CancellationToken cancellation) =>
+        new ContractCalls(calls, _identity).ReadAsync(cancellation);
+
     private async Task RecordAsync(CancellationToken cancellation)
     {
         for (var attempt = 1; !_isSettled; attempt++)
         {
-            var (version, history) = await CompareAsync(_briefCalls!, cancellation).ConfigureAwait(false);
+            var (_, version, history, _) = await CompareAsync(_briefCalls!, cancellation).ConfigureAwait(false);
             var next = history.After(await _build.Value.ConfigureAwait(false), _identity.Options.Changes);
             try
             {

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -26,19 +28,36 @@ internal sealed class Shapes
 
     public static Shape Of(Type type, ValueSerializer values) => new Shapes(values).Of(type);
 
+    /// <summary>The names in the tuples of a member, or in those of a class's base class; null for none.</summary>
+    public static string? TupleNamesOf(MemberInfo? declaration) =>
+        declaration?.GetCustomAttribute<TupleElementNamesAttribute>() is { } names ? string.Join(", ", names.TransformNames) : null;
+
     private static bool IsOfLibrary(JsonConverter converter) =>
         converter.GetType().Assembly == typeof(JsonSerializer).Assembly || ValueConverters.Made(converter);
 
-    private static Shape OfEnum(Type type, bool isByName)
+    /// <param name="type">The enum.</param>
+    /// <param name="isByName">Whether its names are stored.</param>
+    /// <param name="speller">Writes those; null if they are stored as they are declared.</param>
+    private static Shape OfEnum(Type type, bool isByName, JsonTypeInfo? speller = null)
     {
-        var numbers = type.GetFields(BindingFlags.Public | BindingFlags.Static).GroupBy(
-            field => Convert.ToString(field.GetRawConstantValue(), CultureInfo.InvariantCulture)!,
-            field => field.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? field.Name);
+        var fields = type.GetFields(BindingFlags.Public | BindingFlags.Static);
+        var numbers = fields.GroupBy(field => Convert.ToString(field.GetRawConstantValue(), CultureInfo.InvariantCulture)!, NameOf);
         return new(isByName ? Shape.EnumByName : Shape.Enum)
         {
+            Type = type,
             Values = Shape.Sorted(numbers.Select(names => (names.Key, names.Order(StringComparer.Ordinal).ToArray()))),
+            Spellings = isByName ? Shape.Sorted(fields.Select(field => (NameOf(field), SpellingOf(field)))) : null,
         };
+
+        static string NameOf(FieldInfo field) => field.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? field.Name;
+
+        string SpellingOf(FieldInfo field) =>
+            speller is null ? NameOf(field) : $"{JsonSerializer.SerializeToElement(field.GetValue(null), speller)}";
     }
+
+    private static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(each => each.IsGenericType
+        && each.GetGenericTypeDefinition() is var kind
+        && (kind == typeof(ISet<>) || kind == typeof(IReadOnlySet<>) || kind == typeof(IImmutableSet<>)));
 
     private static bool WritesNames(JsonTypeInfo contract) =>
         Enum.GetValues(contract.Type) is { Length: > 0 } values && JsonSerializer.Serialize(values.GetValue(0), contract)[0] == '"';
@@ -46,7 +65,7 @@ internal sealed class Shapes
     /// <summary>It counts as a member. A value without it is read as the base class, unless that is abstract.</summary>
     private static IEnumerable<(string, Shape)> DiscriminatorOf(JsonTypeInfo contract) =>
         contract.PolymorphismOptions is { } options && options.DerivedTypes.Any(each => each.TypeDiscriminator is not null)
-            ? [($".{options.TypeDiscriminatorPropertyName}", new("string") { IsRequired = contract.Type.IsAbstract })]
+            ? [($".{options.TypeDiscriminatorPropertyName}", new("string") { IsRequired = contract.Type.IsAbstract, Default = "null" })]
             : [];
 
     private static Shape OfScalar(Type type)
@@ -74,7 +93,7 @@ internal sealed class Shapes
 
         if (type.IsEnum)
         {
-            return OfEnum(type, WritesNames(contract));
+            return OfEnum(type, WritesNames(contract), contract);
         }
 
         _outer.Push(type);
@@ -82,7 +101,7 @@ internal sealed class Shapes
             : ValueConverters.ElementOf(contract) is { } element ? OfCollection(contract, element)
             : OfScalar(type);
         _outer.Pop();
-        return shape with { IsStruct = type.IsValueType && shape.Parts is not null };
+        return shape with { Type = type, IsStruct = type.IsValueType && shape.Parts is not null };
     }
 
     /// <returns>Null for a type that cannot be stored. Its first value reports that.</returns>
@@ -108,7 +127,7 @@ internal sealed class Shapes
             parts["{}"] = shape.Kind == Shape.Enum ? shape with { Kind = Shape.EnumByName } : shape;
         }
 
-        return new(key is null ? Shape.List : Shape.Map) { Parts = parts };
+        return new(key is null ? Shape.List : Shape.Map) { Parts = parts, KeepsDuplicates = key is null && !IsSet(contract.Type) };
     }
 
     private Shape OfClass(JsonTypeInfo contract)
@@ -118,10 +137,16 @@ internal sealed class Shapes
             return Opaque;
         }
 
+        var defaults = new MemberDefaults(contract, _values);
         var members = contract.Properties
             .Where(each => !each.IsExtensionData && TypeFields.IsRead(each) && TypeFields.RoleOf(each).HoldsData)
             .OrderBy(each => each.Name, StringComparer.Ordinal)
-            .Select(each => ($".{each.Name}", OfMember(each) with { IsRequired = each.IsRequired }));
+            .Select(each => ($".{each.Name}", defaults.AddTo(OfMember(each), each) with
+            {
+                Member = each,
+                IsRequired = each.IsRequired,
+                TupleNames = TupleNamesOf(each.AttributeProvider as MemberInfo),
+            }));
         var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Where(each => each.TypeDiscriminator is not null)
             .Select(each => ($"#{each.TypeDiscriminator}", Of(each.DerivedType)));
         return new(Shape.Object) { Parts = Shape.Sorted(members.Concat(derived).Concat(DiscriminatorOf(contract))) };

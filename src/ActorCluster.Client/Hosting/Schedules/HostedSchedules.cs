@@ -30,12 +30,12 @@ internal sealed class HostedSchedules : IHostedLifecycleService, IHostedWork, IH
             ?? throw new InvalidOperationException("AddSchedule needs a cluster: call AddActorCluster() or AddActorClusterClient()");
         ServiceIdentity.Require(services, "schedules");
         var log = loggers.CreateLogger("ActorCluster.Schedules");
-        _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Api.Schedules, log))];
+        _keepers = [.. schedules.Select(each => new ScheduleKeeper(each, cluster.Api.Schedules, cluster.Client?.Calls, log))];
         _shutdown = services.GetRequiredService<ShutdownSequence>();
         _calls = cluster.Client?.Calls;
     }
 
-    /// <exception cref="InvalidOperationException">The cluster has refused a definition.</exception>
+    /// <exception cref="InvalidOperationException">The cluster has refused a definition, or another service owns a schedule.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         using var ownSpace = SpaceScope.Replace(SpaceScope.Current);

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +11,7 @@ internal sealed record RegisteredSchedule(string Name, ScheduleDefinition Defini
 /// Puts one schedule once, and then only if it is missing, as after a restore. It reports another definition but never replaces it, or
 /// two builds would take turns during a deployment.
 /// </summary>
-internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClient schedules, ILogger log)
+internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClient schedules, ClusterCalls? calls, ILogger log)
 {
     private volatile WorkProblem? _problem = new(ProblemCause.Work, "it is not stored yet");
 
@@ -21,7 +22,7 @@ internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClie
 
     public WorkProblem? Problem => _problem;
 
-    /// <summary>Why the cluster will never accept the definition; null unless it has said so.</summary>
+    /// <summary>Why the cluster does not accept the schedule; null unless it has said so.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>A failure becomes the <see cref="Problem"/>.</summary>
@@ -29,6 +30,13 @@ internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClie
     {
         try
         {
+            if (await ClaimAsync(stop).ConfigureAwait(false) is { } taken)
+            {
+                Refusal = taken;
+                Report(new(ProblemCause.Name, taken) { IsTakeover = _stored is not null });
+                return;
+            }
+
             var found = _stored is null ? null : await schedules.GetAsync(Name, next: 1, stop).ConfigureAwait(false);
             if (found is null)
             {
@@ -36,7 +44,7 @@ internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClie
                 _stored = found.Definition;
             }
 
-            const string Replaced = "another build, another service or an operator has replaced its definition";
+            const string Replaced = "another build, a service that shares it or an operator has replaced its definition";
             Report(AreEqual(found.Definition, _stored!) ? null : new(ProblemCause.Work, Replaced));
         }
         catch (Exception cause) when (!stop.IsCancellationRequested)
@@ -52,6 +60,10 @@ internal sealed class ScheduleKeeper(RegisteredSchedule schedule, ISchedulesClie
 
     private static (ScheduleTargetKind, string, Bytes, string?, string?, string?) PartsOf(ScheduleTarget target) =>
         (target.Kind, target.Name, target.Input, target.Version, target.EventType, target.EventKey);
+
+    /// <returns>Why the service may not put the schedule; null if it may, or if its cluster is a mock.</returns>
+    private ValueTask<string?> ClaimAsync(CancellationToken stop) =>
+        calls is null ? default : WriteClaims.Of(calls).AskAsync(calls, "schedules", Name, claims: true, stop);
 
     private void Report(WorkProblem? problem)
     {

@@ -52,8 +52,9 @@ public sealed class ActorClusterServiceOptions
     internal HashSet<string> Changes { get; } = [];
 
     /// <summary>
-    /// Declares that a change of the service's contract is intended, such as a renamed enum member. The start or the check refuses such a
-    /// change, and prints this call. It converts no data. Remove the call once the build has run everywhere.
+    /// Declares that a change of the service's contract is intended, such as a removed member. The start or the check refuses all but
+    /// additions, and prints this call. It converts no data: a stored value that no longer fits reads as its member's default. Remove the
+    /// call once the build has run everywhere.
     /// </summary>
     /// <param name="change">The text from the refusal.</param>
     /// <exception cref="ArgumentException">The text is empty.</exception>
@@ -66,13 +67,13 @@ public sealed class ActorClusterServiceOptions
 
     /// <summary>Lets this service serve names that another one owns. Each event or call then goes to either of the two.</summary>
     /// <param name="with">The other service.</param>
-    /// <param name="names">Groups, workflows, activities and entities. Without any, it shares all names that both have.</param>
+    /// <param name="names">Groups, tasks, topics and schedules. Without any, it shares all names that both have.</param>
     /// <exception cref="ArgumentException">A name is empty or invalid.</exception>
     public ActorClusterServiceOptions Share(string with, params string[] names) => Agree(with, isTakeover: false, names);
 
     /// <summary>Makes this service the owner of names that another one owns. The other service is then refused them.</summary>
     /// <param name="from">The other service.</param>
-    /// <param name="names">Groups, workflows, activities and entities. Without any, it takes all names that both have.</param>
+    /// <param name="names">Groups, tasks, topics and schedules. Without any, it takes all names that both have.</param>
     /// <exception cref="ArgumentException">A name is empty or invalid.</exception>
     public ActorClusterServiceOptions TakeOver(string from, params string[] names) => Agree(from, isTakeover: true, names);
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -220,7 +221,8 @@ internal sealed class InstanceReporter : IDisposable
         return new(
             Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, $"0.{_identity.Defaults.Stored}", [.. parts],
             _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)],
-            _identity.Options.MinInstances > 1 ? _identity.Options.MinInstances : null);
+            _identity.Options.MinInstances > 1 ? _identity.Options.MinInstances : null,
+            _work.Value.OfType<ServiceContract>().FirstOrDefault()?.TopicsId);
     }
 
     private void NoteFailure(Exception cause, bool isStop)

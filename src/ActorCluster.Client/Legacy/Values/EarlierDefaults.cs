@@ -25,9 +25,6 @@ internal readonly record struct EarlierDefaults(int Stored)
     /// <summary>Decisions have always had the guards of 10.</summary>
     public EarlierDefaults ForDecisions => new(Math.Max(Stored, Guarded));
 
-    /// <summary>A stored value whose class has a renamed member is read, and that member gets its default.</summary>
-    public bool OverlooksRenames => Stored < Guarded;
-
     /// <summary>An unreadable signal fails the code, a foreign await hangs, and a step ignores the scope of another space.</summary>
     public bool HasUnwatchedCode => Stored < Guarded;
 

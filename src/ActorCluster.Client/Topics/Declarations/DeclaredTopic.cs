@@ -40,6 +40,9 @@ internal sealed class DeclaredTopic
 
     public IReadOnlyList<string> Mistakes => _mistakes;
 
+    /// <summary>The stored types whose removal a service of this process has declared. Readers pass over their events.</summary>
+    public ConcurrentDictionary<string, bool> RemovedTypes { get; } = [];
+
     /// <summary>The topic of an event class, or of one of its base types; null if it is not declared.</summary>
     public static DeclaredTopic? Of(Type type) => s_byClass.GetOrAdd(type, static type =>
         RootsOf(type) is [var first, ..] ? s_byRoot.GetOrAdd(first, static root => new(root)) : null);

@@ -72,7 +72,7 @@ internal sealed class EventReader
             return TargetFor(known.Type);
         }
 
-        return SkipsOtherTypes ? null : throw Topic.Unknown(stored);
+        return SkipsOtherTypes || Topic.RemovedTypes.ContainsKey(stored.Type) ? null : throw Topic.Unknown(stored);
     }
 
     /// <returns>Null if the event is passed over.</returns>

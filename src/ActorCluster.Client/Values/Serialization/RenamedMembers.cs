@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -10,7 +11,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>
-/// Tells a renamed member from an added or removed one: the JSON lacks a member of the class, and has a value that the class lacks.
+/// For a reader that has no contract, tells a renamed member from an added or removed one. The JSON then lacks a member of the class, and
+/// has a value that the class lacks.
 /// <code>
 /// {"amount": 5}               as (decimal Amount, string? Note)          added
 /// {"amount": 5, "by": "ann"}  as (decimal Amount)                        removed
@@ -22,6 +24,9 @@ namespace ActorCluster.Client.Values.Serialization;
 internal static class RenamedMembers
 {
     private static readonly ConditionalWeakTable<JsonTypeInfo, Dictionary<string, JsonPropertyInfo>> s_members = [];
+
+    /// <summary>The event classes in the accepted contracts of this process's services. They need no guess.</summary>
+    public static ConcurrentDictionary<Type, bool> InContracts { get; } = [];
 
     /// <summary>The first member that would get its default although the JSON seems to have its value; null if there is none.</summary>
     public static ValueLoss? Find(JsonElement json, JsonTypeInfo contract)

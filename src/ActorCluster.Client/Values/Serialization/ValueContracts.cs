@@ -128,7 +128,7 @@ internal static class ValueContracts
     }
 
     /// <summary>The instance that JSON without members gives; null if the type refuses that.</summary>
-    private static object? BlankOf(JsonTypeInfo contract)
+    public static object? BlankOf(JsonTypeInfo contract)
     {
         try
         {

@@ -23,6 +23,7 @@ internal sealed class ValueSerializer
     private readonly JsonSerializerOptions _given;
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _forSimilarNames;
+    private volatile TolerantOptions? _tolerant;
 
     private ValueSerializer(JsonSerializerOptions given)
     {
@@ -146,9 +147,31 @@ internal sealed class ValueSerializer
     {
         var contract = ContractOf(type);
         var text = Json.WithoutMark(JsonSurrogates.EscapeHalves(json.Memory));
-        return findsRenames && RenamedMembers.Find(JsonElement.Parse(text, new() { MaxDepth = MaxDepth }), contract) is { } loss
+        var guesses = findsRenames && !RenamedMembers.InContracts.ContainsKey(type);
+        return guesses && RenamedMembers.Find(JsonElement.Parse(text, new() { MaxDepth = MaxDepth }), contract) is { } loss
             ? throw new JsonException($"${loss.Path} {loss.Reason}", $"${loss.Path}", null, null)
-            : JsonSerializer.Deserialize(text, contract);
+            : ReadStored(text, type);
+    }
+
+    /// <summary>Reads what an earlier build may have stored, with the <see cref="ChangedMembers"/>.</summary>
+    /// <exception cref="JsonException">The JSON does not fit the type.</exception>
+    public object? ReadStored(ReadOnlySpan<byte> json, Type type)
+    {
+        var contract = ContractOf(type);
+        try
+        {
+            return JsonSerializer.Deserialize(json, contract);
+        }
+        catch (Exception unfit) when (unfit is JsonException or NotSupportedException && ChangedMembers.All is { IsEmpty: false } changes)
+        {
+            if (_tolerant is not { } tolerant || tolerant.Changes != changes || tolerant.Strict != contract.Options)
+            {
+                var resolver = contract.Options.TypeInfoResolver!.WithAddedModifier(ChangedMembers.Tolerate);
+                _tolerant = tolerant = new(changes, contract.Options, new(contract.Options) { TypeInfoResolver = resolver });
+            }
+
+            return JsonSerializer.Deserialize(json, type, tolerant.Options);
+        }
     }
 
     /// <summary>Examines a type at its registration.</summary>
@@ -227,4 +250,6 @@ internal sealed class ValueSerializer
             return options == _options ? Resolve(type, _forSimilarNames) : throw new NotSupportedException(cause.Message, cause);
         }
     }
+
+    private sealed record TolerantOptions(object Changes, JsonSerializerOptions Strict, JsonSerializerOptions Options);
 }

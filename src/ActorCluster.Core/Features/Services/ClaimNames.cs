@@ -36,9 +36,10 @@ internal sealed record ClaimNames(string Service, IReadOnlyList<ServedName> Serv
         }
 
         var more = conflicts.Count > MaxShownConflicts ? $"; and {conflicts.Count - MaxShownConflicts} more" : "";
+        var verb = Served[0].Kind >= NameKind.Topic ? "write" : "serve";
         return new(
             RejectionReason.Conflict,
-            $"service '{Service}' cannot serve {string.Join("; ", conflicts.Take(MaxShownConflicts))}{more}. "
+            $"service '{Service}' cannot {verb} {string.Join("; ", conflicts.Take(MaxShownConflicts))}{more}. "
             + "Choose another name, declare Share or TakeOver in AddActorClusterService, or retire the owner if it is gone");
     }
 

@@ -10,12 +10,16 @@ internal enum NameKind : byte
     Workflow,
     Activity,
     Entity,
+
+    /// <summary>From this kind on, a claim needs log format 12.</summary>
+    Topic,
+    Schedule,
 }
 
-/// <summary>A name under which a service takes work.</summary>
+/// <summary>A name under which a service takes work or writes.</summary>
 /// <param name="Kind">The kind.</param>
-/// <param name="Scope">A group's topic. For the other kinds, the task hub; empty for none.</param>
-/// <param name="Name">Only a group's name is case-sensitive, as in the Durable Task SDKs.</param>
+/// <param name="Scope">A group's topic. For a task, the task hub. Empty for none.</param>
+/// <param name="Name">A task's name ignores case, as in the Durable Task SDKs.</param>
 internal sealed record ServedName(NameKind Kind, string Scope, string Name)
 {
     public StoreKey Key => new StoreKey().Number((long)Kind).Text(Scope).Text(Fold(Name));
@@ -37,7 +41,8 @@ internal sealed record ServedName(NameKind Kind, string Scope, string Name)
         return Scope == "" ? named : $"{named} of {(Kind == NameKind.Group ? "topic" : "task hub")} '{Scope}'";
     }
 
-    private string Fold(string name) => Kind == NameKind.Group ? name : name.ToLowerInvariant();
+    private string Fold(string name) =>
+        Kind is NameKind.Workflow or NameKind.Activity or NameKind.Entity ? name.ToLowerInvariant() : name;
 }
 
 /// <summary>A name with the services that own it. There are several only if they share it.</summary>

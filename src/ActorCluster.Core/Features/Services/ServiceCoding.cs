@@ -20,6 +20,7 @@ internal static class ServiceCoding
     public static int KindOf(ServiceOperation operation) => operation switch
     {
         KeepWorkflows { CoversCanceled: true } => LogKind.KeepCanceled,
+        ClaimNames claim when claim.Served.Any(name => name.Kind >= NameKind.Topic) => LogKind.ClaimWrites,
         RecordContract => LogKind.RecordContract,
         _ => LogKind.Service,
     };

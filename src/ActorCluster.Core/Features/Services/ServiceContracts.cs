@@ -3,7 +3,7 @@ using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Services;
 
-/// <summary>What a space remembers of a service's builds. Only the service's own instances understand the history.</summary>
+/// <summary>What a space remembers of a service's builds. The rules do not read the history.</summary>
 /// <param name="Service">The service.</param>
 /// <param name="Version">Counts the changes; 0 if nothing is recorded.</param>
 /// <param name="History">Empty if nothing is recorded.</param>
@@ -95,6 +95,20 @@ internal sealed record ContractQuery(string Service) : RuleQuery
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
         ServiceOperation.CheckName(Service) is { } invalid ? (null, invalid) : (ServiceContracts.Of(context.Store, Service), null);
 }
+
+/// <summary>Asks for the contracts of all services, and for the owners of topics.</summary>
+internal sealed record SpaceContractsQuery : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+
+    private static SpaceContracts Read(IStoreReader rows) => new(
+        [.. ServiceContracts.All(rows)],
+        NameOwners.All(rows).Where(each => each.Name.Kind == NameKind.Topic).ToDictionary(each => each.Name.Name, each => each.Owners));
+}
+
+internal sealed record SpaceContracts(
+    IReadOnlyList<RecordedContract> Contracts, IReadOnlyDictionary<string, IReadOnlyList<string>> TopicOwners) : QueryResult;
 
 /// <summary>Published after a batch that has changed a contract.</summary>
 internal sealed record ContractTouched;

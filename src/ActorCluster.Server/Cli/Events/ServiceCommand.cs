@@ -65,6 +65,8 @@ internal static class ServiceCommand
     private static void PrintWhole(ServiceReply service)
     {
         PrintLines([$"service {service.Name} of space {service.Space}: {service.State}", .. service.Names.Select(name => $"owns {name}")]);
+        PrintLines((service.Topics ?? []).Select(link =>
+            $"{SideOf(link.Publishers)} -> topic {link.Topic} ({string.Join(", ", link.Events)}) -> {SideOf(link.Readers)}"));
         foreach (var instance in service.Instances)
         {
             var versions = $"build {instance.Build}, packages {instance.Release}";
@@ -77,6 +79,8 @@ internal static class ServiceCommand
 
         PrintLines(service.Warnings);
     }
+
+    private static string SideOf(string[] services) => services.Length == 0 ? "no service" : string.Join(", ", services);
 
     private static void PrintLines(IEnumerable<string> lines) => lines.Select(PlainText.OneLine).ToList().ForEach(Stdio.Out.WriteLine);
 }

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using ActorCluster.Access;
+using ActorCluster.Client.Hosting.Contracts;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Services;
@@ -14,7 +16,7 @@ namespace ActorCluster.Services;
 /// Keeps the contracts of one space's services. A contract is open to the user who has recorded it, and to those who may see its service.
 /// A service that serves only named spaces has its client in the default one, where it may lack every permission. It has routes of its own.
 /// </summary>
-internal sealed class ContractsApi(ServiceLog log)
+internal sealed class ContractsApi(ServiceLog log, TopicUses topics)
 {
     public static void Declare(HttpRoutes<ContractsApi> web)
     {
@@ -72,7 +74,10 @@ internal sealed class ContractsApi(ServiceLog log)
     {
         if (await ReadAsync(context) is { } stored)
         {
-            await HttpReplies.WriteAsync(context, new StoredContract(stored.Version, stored.History));
+            var viewer = new Viewer(context.Features.Get<Caller>()?.Grants);
+            var uses = await topics.ListAsync(viewer, Consistency.Local, context.RequestAborted);
+            var text = JsonSerializer.Serialize(uses, Contract.Format);
+            await HttpReplies.WriteAsync(context, new StoredContract(stored.Version, stored.History, text));
         }
     }
 

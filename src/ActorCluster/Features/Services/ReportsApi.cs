@@ -37,6 +37,7 @@ internal sealed class ReportsApi(
             "the stage must be running, stopping or stopped",
         { Build.Length: > MaxNameLength } or { Release.Length: > MaxNameLength } or { Defaults.Length: > MaxNameLength } =>
             $"a version may have {MaxNameLength} characters",
+        { TopicsId.Length: > MaxNameLength } => $"the ID of the topics may have {MaxNameLength} characters",
         { SilenceTimeoutMs: not (0 or (>= MinSilenceTimeoutMs and <= MaxSilenceTimeoutMs)) } =>
             $"the silence timeout must be 0, or from {MinSilenceTimeoutMs} to {MaxSilenceTimeoutMs} ms",
         { MinInstances: < 1 or > MaxMinInstances } => $"the least number of instances must be from 1 to {MaxMinInstances}",

@@ -13,6 +13,7 @@ internal sealed class ServiceKinds : IOperationSet
         new HandCodedKind<ServiceOperation>(LogKind.Service, ServiceCoding.Decode, CostOf),
         new HandCodedKind<ServiceOperation>(LogKind.KeepCanceled, ServiceCoding.Decode, CostOf),
         new HandCodedKind<ServiceOperation>(LogKind.RecordContract, ServiceCoding.Decode, CostOf),
+        new HandCodedKind<ServiceOperation>(LogKind.ClaimWrites, ServiceCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => null;

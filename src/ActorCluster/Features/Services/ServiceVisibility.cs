@@ -11,5 +11,11 @@ internal static class ServiceVisibility
     public static bool MaySee(this Viewer viewer, string service, IReadOnlyList<ServedName> names) =>
         viewer.MayRead(Prefix + service) || (names.Count > 0 && names.All(name => viewer.MayRead(ResourceOf(name))));
 
-    private static string ResourceOf(ServedName name) => name.Kind == NameKind.Group ? $"+topics/{name.Scope}" : "+workflows/";
+    private static string ResourceOf(ServedName name) => name.Kind switch
+    {
+        NameKind.Group => $"+topics/{name.Scope}",
+        NameKind.Topic => $"+topics/{name.Name}",
+        NameKind.Schedule => $"+schedules/{name.Name}",
+        _ => "+workflows/",
+    };
 }

@@ -51,6 +51,8 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
         var viewer = new Viewer(gate.GrantsOf(context));
         var known = ServiceMonitoring.ShownTo(viewer, space, board.All).ToList();
 
+        var uses = await new TopicUses(space, own, board).ListAsync(viewer, Consistency.Local, context.RequestAborted);
+
         // These have never finished a start, or serve this space from another one.
         var owners = owned.ByService.Keys.Select(name => new ServiceId(space, name)).Except(known.Select(each => each.Id));
         var replies =
@@ -60,7 +62,8 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
             select new ServiceReply(
                 service.Id.Name, service.Id.Space, Words.Of(service.State),
                 [.. service.Instances.Select(instance => ReplyOf(instance, withCauses))], [.. names.Select(name => $"{name}")],
-                [.. ServiceWarnings.ForList(service, withCauses)]);
+                [.. ServiceWarnings.ForList(service, withCauses)],
+                service.Id.Space == space ? TopicUses.LinksOf(service.Id.Name, uses) : []);
         await HttpReplies.WriteAsync(context, new ServiceList([.. replies]));
     }
 

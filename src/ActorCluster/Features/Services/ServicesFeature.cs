@@ -39,8 +39,9 @@ internal sealed class ServicesFeature : ServedFeature
         ReportsApi.Declare(routes.Http(RouteScope.Cluster, root =>
             new ReportsApi(root.ServiceBoard, root.ServiceLog, root.PeerCalls, root.TableSharing, () => root.Users.HasLeader, root.Pause)));
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
-        ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(replica.ServiceLog)));
-        ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(root.ServiceLog)));
+        ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(replica.ServiceLog, TopicsOf(replica))));
+        ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(root.ServiceLog, TopicsOf(root))));
+        WritersApi.Declare(routes.Http(RouteScope.Space, replica => new WritersApi(replica.ServiceLog, replica.Formats)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }
@@ -58,6 +59,8 @@ internal sealed class ServicesFeature : ServedFeature
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         ServiceMonitoring.Metrics(() => ServiceMonitoring.ShownTo(Viewer.Unrestricted, SpaceOf(replica), replica.ServiceBoard.All));
+
+    private static TopicUses TopicsOf(Replica replica) => new(SpaceOf(replica), replica.ServiceLog, replica.ServiceBoard);
 
     private static string SpaceOf(Replica replica) => replica.Scope.Space ?? Space.Default;
 }

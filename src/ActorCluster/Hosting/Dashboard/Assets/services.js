@@ -37,6 +37,14 @@ const instanceTable = instances => table([
   ['Parts', each => isAbsent(each) ? '–' : each.parts.map(part), 'text'],
 ], instances.toSorted((one, other) => isAbsent(one) - isAbsent(other)), each => each.id);
 
+const side = services => services.length === 0 ? 'no service' : visible(services.join(', '));
+
+const topicTable = topics => topics.length > 0 && table([
+  ['Published by', each => side(each.publishers), 'text'],
+  ['Topic', each => ['→ ', code(each.topic), ' →', h('div', {}, h('small', {}, visible(each.events.join(', '))))], 'text'],
+  ['Read by', each => side(each.readers), 'text'],
+], topics, each => each.topic);
+
 const nameList = names => names.length > 0 && h('details', { 'class': 'more', 'data-key': 'names' },
   h('summary', {}, `Owns ${counted(names.length, 'name')}`),
   h('ul', {}, names.map(name => h('li', {}, visible(name)))));
@@ -55,6 +63,7 @@ function card(service) {
     h('h2', {}, `${title} `, stateBadge(service.state)),
     service.warnings.map((text, index) => h('p', { 'class': 'note bad', 'data-key': `warning ${index}` }, visible(text))),
     service.instances.length > 0 && instanceTable(service.instances),
+    topicTable(service.topics ?? []),
     nameList(service.names),
     !isElsewhere && service.instances.every(isAbsent) && retireButton(service));
 }
