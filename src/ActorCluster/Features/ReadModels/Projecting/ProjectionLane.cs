@@ -283,6 +283,9 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
     private bool Commit(ChangeBatch batch)
     {
         var record = _table!.Record;
+
+        // Whoever has forced the rebuild has accepted that loss. Counting it would fail each query for good.
+        batch = lane != Lane.Live && (_control!.IsForced || _table.RebuildsWithGaps) ? batch with { Missed = null } : batch;
         try
         {
             foreach (var (count, last, reason) in _table.Apply(batch, _control!.SkippedIn(lane)).Take(MaxLoggedSkips))
