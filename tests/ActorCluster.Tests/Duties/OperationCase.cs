@@ -238,6 +238,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SubscriptionKinds.ToWire(new DeleteSubscription("in", "g"))),
         new(Data, Of(new RegisterService(new("default", "s")))),
         new(Data, Of(new ClaimNames("s", [new(NameKind.Group, "t", "g")], []))),
+        new(Data, Of(new ClaimNames("s", [new(NameKind.Topic, "", "t")], []))),
         new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000))),
         new(Nothing, Of(new KeepWorkflows([new(NameKind.Workflow, "", "none")], 60_000) { CoversCanceled = true })),
         new(Data, Of(new RecordContract(new("s", Version: 1, "history", "user")))),

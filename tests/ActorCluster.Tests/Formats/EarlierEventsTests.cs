@@ -49,7 +49,7 @@ public sealed partial class EarlierEventsTests
         }
     }
 
-    /// <summary>A field of a group that those releases did not show.</summary>
-    [GeneratedRegex(",\"failing\":[{][^}]*[}]")]
+    /// <summary>The fields of a group that those releases did not show.</summary>
+    [GeneratedRegex(",\"failing\":[{][^}]*[}]|,\"(blockedKeys|waiting)\":[0-9]+")]
     private static partial Regex LaterField();
 }

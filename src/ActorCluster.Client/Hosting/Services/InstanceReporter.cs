@@ -34,7 +34,11 @@ internal sealed class InstanceReporter : IDisposable
 
     private static readonly InstanceAccepted NothingAccepted = new([], []);
 
+    /// <summary>A canceled report could arrive after the last one, and make a stopped instance count as running.</summary>
+    private static readonly TimeSpan SendingGrace = TimeSpan.FromSeconds(1);
+
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSending = new();
     private readonly ConcurrentDictionary<VersionOffer, bool> _offers = [];
     private readonly ServiceIdentity _identity;
     private readonly Lazy<List<IHostedWork>> _work;
@@ -109,6 +113,7 @@ internal sealed class InstanceReporter : IDisposable
     public async Task StopAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
+        _stopSending.CancelAfter(SendingGrace);
         _stage = InstanceStage.Stopped;
         if (Interlocked.Exchange(ref _reporting, null) is { } reporting)
         {
@@ -119,7 +124,11 @@ internal sealed class InstanceReporter : IDisposable
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>
-    public void Dispose() => _stop.Cancel();
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stopSending.Cancel();
+    }
 
     private static PartReport WorstOf(IEnumerable<WorkPart> results)
     {
@@ -164,7 +173,7 @@ internal sealed class InstanceReporter : IDisposable
     {
         do
         {
-            await SendAsync(_stop.Token).ConfigureAwait(false);
+            await SendAsync(_stopSending.Token).ConfigureAwait(false);
         }
         while (await PauseAsync(Interval).ConfigureAwait(false));
     }

@@ -81,7 +81,7 @@ public sealed class RebuildTests(PostgresServer server)
         Assert.Contains("the events through offset 200 are removed", await node.MoveAsync(ModelMove.Rebuild));
         Assert.Equal("1 200; 2 1", await node.SettledAsync(All));
         Assert.Null(await node.MoveAsync(ModelMove.RebuildFromRest));
-        Assert.Equal("2 1 200", await node.SettledAsync("select id, n, events from m, _skipped"));
+        Assert.Equal("2 1 0", await node.SettledAsync("select id, n, (select count(*) from _skipped) as skipped from m"));
     }
 
     [Theory, BothDatabases]
