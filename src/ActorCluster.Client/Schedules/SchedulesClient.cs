@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -18,7 +19,18 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
             definition.Cron, definition.TimeZone, (long?)definition.Every?.TotalMilliseconds, definition.StartAt?.ToString("O"),
             definition.EndAt?.ToString("O"), Overlap: Json.WordOf(definition.Overlap), Missed: Json.WordOf(definition.Missed));
         DeclaredTypes.Check(definition.Target.Declared, calls.Values);
-        return ChangeAsync(new(HttpMethod.Put, PathOf(name), Json.Of(definition.Target.AddTo(timing, calls.Values))), cancellationToken);
+        var request = new ApiRequest(HttpMethod.Put, PathOf(name), Json.Of(definition.Target.AddTo(timing, calls.Values)));
+        return UnlessForeignAsync(name, SendAsync, cancellationToken);
+
+        async Task<Schedule> SendAsync()
+        {
+            if (definition.Target.Kind == ScheduleTargetKind.Event)
+            {
+                await WriteClaims.RequireAsync(calls, definition.Target.Name, claims: false, cancellationToken).ConfigureAwait(false);
+            }
+
+            return await ChangeAsync(request, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     public async Task<Schedule?> GetAsync(string name, int next = 5, CancellationToken cancellationToken = default)
@@ -51,10 +63,19 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false)).Text("runId")!;
     }
 
-    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        calls.DeleteAsync(PathOf(name), cancellationToken);
+    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
+    {
+        var path = PathOf(name);
+        return UnlessForeignAsync(name, () => calls.DeleteAsync(path, cancellationToken), cancellationToken);
+    }
 
     public static string PathOf(string name) => $"{Route}/{ApiRequest.Escape("schedule", name)}";
+
+    /// <summary>Only a registration claims a schedule.</summary>
+    private async Task<T> UnlessForeignAsync<T>(string name, Func<Task<T>> write, CancellationToken cancellation) =>
+        await WriteClaims.Of(calls).AskAsync(calls, "schedules", name, claims: false, cancellation).ConfigureAwait(false) is { } refusal
+            ? throw new ActorClusterException(ErrorCodes.PermissionDenied, refusal)
+            : await write().ConfigureAwait(false);
 
     private async Task<Schedule> ChangeAsync(ApiRequest request, CancellationToken cancellation) =>
         Schedule.Of(await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false));

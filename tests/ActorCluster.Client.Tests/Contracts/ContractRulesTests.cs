@@ -59,6 +59,7 @@ public sealed class ContractRulesTests
     [InlineData(typeof(Box<int>), typeof(Stamped), "x.id: is new and has no default")]
     [InlineData(typeof(Box<(int, int)>), typeof(Sized), "")]
     [InlineData(typeof(Sized), typeof(Turned), "x.value: (Width, Height) becomes (Height, Width)")]
+    [InlineData(typeof(PaidByDefault), typeof(CanceledByDefault), "x.value: the default changes")]
     public void A_type_replaces_another(Type before, Type after, string intent) =>
         Assert.Equal(intent, IntentsOf(ContractOf(after), ContractHistory.Empty.After(ContractOf(before), NothingDeclared)));
 
@@ -92,6 +93,15 @@ public sealed class ContractRulesTests
     }
 
     [Fact]
+    public void An_added_member_stays_optional()
+    {
+        var history = new[] { typeof(Box<int>), typeof(Noted) }
+            .Aggregate(ContractHistory.Empty, (earlier, type) => earlier.After(ContractOf(type), NothingDeclared));
+
+        Assert.Equal("x.note: becomes required", IntentsOf(ContractOf(typeof(AlwaysNoted)), history));
+    }
+
+    [Fact]
     public void A_history_that_unpacks_without_end_is_damaged()
     {
         var huge = ContractHistory.Empty with { Accepted = [new string('a', 33 << 20)] };
@@ -117,6 +127,9 @@ public sealed class ContractRulesTests
 
         Assert.True(history.HasAccepted(ContractOf(typeof(Box<Status>))));
         Assert.Equal("x.value: 2 was Canceled, is Shipped", IntentsOf(ContractOf(typeof(Box<Reused.Status>)), history));
+
+        // The two differ only in a default, which that release has not recorded.
+        Assert.False(history.After(ContractOf(typeof(Box<Status>)), NothingDeclared).HasAccepted(ContractOf(typeof(PaidByDefault))));
     }
 
     /// <summary>The model is the list of all deployed enums.</summary>
@@ -161,6 +174,14 @@ public sealed class ContractRulesTests
     {
         public required string Note { get; init; }
     }
+
+    private sealed record Noted(int Value, string? Note);
+
+    private sealed record AlwaysNoted(int Value, [property: JsonRequired] string? Note);
+
+    private sealed record PaidByDefault(Status Value = Status.Paid);
+
+    private sealed record CanceledByDefault(Status Value = Status.Canceled);
 
     private sealed record Initialized(int Value)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Tests.Events;
@@ -73,15 +74,52 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
     }
 
     [Fact]
-    public async Task A_number_that_only_a_later_build_names_fails_the_load_and_one_without_a_name_does_not()
+    public async Task An_enum_s_former_spelling_keeps_its_meaning()
     {
-        var earlier = StoreOf<One.Vote>(await Builds.StartAsync(new(services => services.AddAggregate<One.Vote>())));
+        var first = await Builds.StartAsync(Build.Publishing<One.Filed>());
+        await Builds.ClusterOf(first).Topics.PublishAsync("c", new One.Filed(One.Stage.InReview));
+
+        await Builds.StartDeclaredAsync(Build.Publishing<Two.Filed>());
+
+        Assert.Equal(new(Two.Stage.InReview), (await Cluster.Topics.ReadAsync("claims").SingleAsync()).DataAs<Two.Filed>());
+    }
+
+    [Fact]
+    public async Task An_earlier_event_lacks_a_new_required_member()
+    {
+        var first = await Builds.StartAsync(Build.Publishing<One.Filed>());
+        await Builds.ClusterOf(first).Topics.PublishAsync("c", new One.Filed(One.Stage.InReview));
+
+        await Builds.StartDeclaredAsync(Build.Publishing<Three.Filed>());
+
+        var stored = await Cluster.Topics.ReadAsync("claims").SingleAsync();
+        Assert.Equal(new(One.Stage.InReview) { Amount = 0 }, stored.DataAs<Three.Filed>());
+    }
+
+    [Fact]
+    public async Task A_number_whose_removal_a_reader_has_declared_loads()
+    {
+        Build counting = new(services => services.AddAggregate<Three.Vote>());
+        await StoreOf<Three.Vote>(await Builds.StartAsync(counting)).UpdateAsync("v", _ => [new Three.Cast([Three.Verdict.Maybe])]);
+        await Builds.DeployAsync(counting with { Service = "audit" });
+
+        var reader = await Builds.StartDeclaredAsync(new(services => services.AddAggregate<One.Vote>()) { Service = "audit" });
+
+        Assert.Equal(new((One.Verdict)2), (await StoreOf<One.Vote>(reader).LoadAsync("v")).State);
+    }
+
+    [Theory]
+    [InlineData("shop", "only a later build names")]
+    [InlineData("audit", "only service 'shop' names")]
+    public async Task A_number_that_only_another_build_names_fails_the_load_and_one_without_a_name_does_not(string reader, string cause)
+    {
+        var earlier = StoreOf<One.Vote>(await Builds.StartAsync(new(services => services.AddAggregate<One.Vote>()) { Service = reader }));
         var later = StoreOf<Three.Vote>(await Builds.StartAsync(new(services => services.AddAggregate<Three.Vote>())));
 
         await later.UpdateAsync("named", _ => [new Three.Cast([Three.Verdict.Maybe])]);
         await later.UpdateAsync("unnamed", _ => [new Three.Cast([(Three.Verdict)9])]);
 
-        Assert.Contains("only a later build names", (await Assert.ThrowsAsync<JsonException>(() => earlier.LoadAsync("named"))).Message);
+        Assert.Contains(cause, (await Assert.ThrowsAsync<JsonException>(() => earlier.LoadAsync("named"))).Message);
         Assert.Equal(new((One.Verdict)9), (await earlier.LoadAsync("unnamed")).State);
     }
 
@@ -114,6 +152,8 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
 
     private sealed class ClosedException : Exception;
 
+    private sealed class InKebabCase() : JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower);
+
     private static class One
     {
         public enum Verdict { Yes, No }
@@ -133,6 +173,12 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
         }
 
         public sealed record Bill(int Total);
+
+        [JsonConverter(typeof(InKebabCase))]
+        public enum Stage { New, InReview }
+
+        [Topic("claims")]
+        public sealed record Filed(Stage Stage);
 
         [Topic("votes")]
         public sealed record Cast(Verdict[] Verdicts);
@@ -156,11 +202,23 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
         }
 
         public sealed record Bill(int Amount);
+
+        [JsonConverter(typeof(JsonStringEnumConverter))]
+        public enum Stage { New, InReview }
+
+        [Topic("claims")]
+        public sealed record Filed(Stage Stage);
     }
 
     private static class Three
     {
         public enum Verdict { Yes, No, Maybe }
+
+        [Topic("claims")]
+        public sealed record Filed(One.Stage Stage)
+        {
+            public required int Amount { get; init; }
+        }
 
         [Topic("votes")]
         public sealed record Cast(Verdict[] Verdicts);

@@ -77,6 +77,28 @@ public sealed class ReaderTests(EventNode node) : InOwnSpace(node)
     }
 
     [Fact]
+    public async Task A_publisher_s_rollback_starts_and_warns_of_what_a_reader_loses()
+    {
+        await Builds.DeployAsync(Shop);
+        await Builds.DeployAsync(Build.Publishing<AddedMember.OrderPlaced>());
+        await Builds.DeployAsync(Shipping<AddedMember.OrderPlaced>());
+
+        await Builds.DeployAsync(Shop);
+
+        var warning = Assert.Single(Builds.Log.Lines, line => line.Contains("shipping reads OrderPlaced.note"));
+        Assert.StartsWith("Warning", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_publisher_keeps_the_names_in_a_tuple_that_a_reader_reads()
+    {
+        await Builds.DeployAsync(Build.Publishing<NetFirst.Weighed>());
+        await Builds.DeployAsync(Shipping<NetFirst.Weighed>());
+
+        Assert.Contains("shipping reads Weighed.grams", await Builds.RefusalOfAsync(Build.Publishing<TareFirst.Weighed>()));
+    }
+
+    [Fact]
     public async Task One_reader_does_not_hold_back_another()
     {
         await Builds.DeployAsync(Shipping<First.OrderPlaced>());
@@ -127,4 +149,16 @@ public sealed class ReaderTests(EventNode node) : InOwnSpace(node)
 
     [Topic("parcels")]
     private sealed record Packed;
+
+    private static class NetFirst
+    {
+        [Topic("scales")]
+        public sealed record Weighed((int Net, int Tare) Grams);
+    }
+
+    private static class TareFirst
+    {
+        [Topic("scales")]
+        public sealed record Weighed((int Tare, int Net) Grams);
+    }
 }

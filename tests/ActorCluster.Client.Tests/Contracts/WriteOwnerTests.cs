@@ -26,6 +26,7 @@ public sealed class WriteOwnerTests(EventNode node) : InOwnSpace(node)
         ["publish"] = cluster => cluster.Topics.PublishAllAsync([Unchecked]),
         ["publish two"] = cluster => cluster.Topics.PublishAllAsync([new("fees", [NewEvent.Of("t", "k", 1)]), Unchecked]),
         ["put and publish"] = cluster => cluster.Topics.PutAndPublishAsync("k", "v", 0, [Unchecked]),
+        ["schedule"] = cluster => cluster.Schedules.PutAsync("fee", new(ScheduleTarget.Event("accounts")) { Cron = "0 1 * * *" }),
     };
 
     [Fact]
@@ -54,6 +55,49 @@ public sealed class WriteOwnerTests(EventNode node) : InOwnSpace(node)
         await BookAsync(await StartAsync(Bank));
 
         Assert.Equal(new(3), (await Cluster.Streams.Of<Account>().LoadAsync("ann")).State);
+    }
+
+    [Fact]
+    public async Task An_append_claims_its_topic_also_right_after_a_plain_publish()
+    {
+        await BookAsync(Cluster);
+        var bank = await StartAsync(Bank);
+        await Writes["publish"](bank);
+
+        await BookAsync(bank);
+
+        var fees = await StartAsync(Fees);
+        Assert.Contains(Refusal, (await Assert.ThrowsAsync<ActorClusterException>(() => BookAsync(fees))).Message);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_takeover_binds_a_running_owner()
+    {
+        var bank = await StartAsync(Bank);
+        await BookAsync(bank);
+
+        await BookAsync(await StartAsync(Fees with { Declare = service => service.TakeOver(from: "bank", "accounts") }));
+
+        await Eventually.HoldsAsync("the bank is refused", async () =>
+            await Record.ExceptionAsync(() => BookAsync(bank)) is ActorClusterException { Code: ErrorCodes.PermissionDenied });
+    }
+
+    [Fact]
+    public async Task Another_service_neither_replaces_nor_deletes_a_registered_schedule()
+    {
+        await Builds.DeployAsync(Bank.And(Nightly("0 1 * * *")));
+        var fees = (await StartAsync(Fees)).Schedules;
+        ScheduleDefinition later = new(ScheduleTarget.Event("ticks")) { Cron = "0 2 * * *" };
+
+        foreach (var write in new Func<Task>[] { () => fees.PutAsync("nightly", later), () => fees.DeleteAsync("nightly") })
+        {
+            Assert.Contains("belongs to service 'bank'", (await Assert.ThrowsAsync<ActorClusterException>(write)).Message);
+        }
+
+        Assert.Equal("0 1 * * *", (await Cluster.Schedules.GetAsync("nightly"))!.Definition.Cron);
+        await fees.PutAsync("weekly", later);
+        Assert.True(await (await StartAsync(Bank)).Schedules.DeleteAsync("weekly"));
     }
 
     [Fact]
@@ -97,10 +141,10 @@ public sealed class WriteOwnerTests(EventNode node) : InOwnSpace(node)
         Assert.Equal("0 1 * * *", (await Cluster.Schedules.GetAsync("nightly"))!.Definition.Cron);
         await Builds.DeployAsync(fees with { Declare = service => service.TakeOver(from: "bank", "nightly") });
         Assert.Equal("0 2 * * *", (await Cluster.Schedules.GetAsync("nightly"))!.Definition.Cron);
-
-        static Action<IServiceCollection> Nightly(string cron) =>
-            services => services.AddSchedule("nightly", new(ScheduleTarget.Event("ticks")) { Cron = cron });
     }
+
+    private static Action<IServiceCollection> Nightly(string cron) =>
+        services => services.AddSchedule("nightly", new(ScheduleTarget.Event("ticks")) { Cron = cron });
 
     private static Task BookAsync(IActorCluster cluster) => cluster.Streams.Of<Account>().UpdateAsync("ann", _ => [new Booked(1)]);
 

@@ -7,8 +7,8 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client.Hosting.Contracts;
 
 /// <summary>
-/// Refuses an event with an enum's number that only a later build has named. Code may also store a number that no build names, and that
-/// must stay readable. So the first such event makes the instance read the contract again. Thread-safe.
+/// Refuses an event with an enum's number that only a later build or the topic's publisher has named. Code may also store a number that no
+/// build names, and that must stay readable. So the first such event makes the instance read the contract again. Thread-safe.
 /// </summary>
 internal sealed class LaterNumbers
 {
@@ -16,14 +16,14 @@ internal sealed class LaterNumbers
     private static readonly TimeSpan ReadAgainAfter = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<(string Topic, string Type), Shape> _withEnums;
-    private readonly Func<CancellationToken, Task<ContractHistory>> _read;
+    private readonly Func<CancellationToken, Task<KnownContract>> _read;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<(string Path, decimal Number), long> _unnamedAt = [];
 
     /// <param name="build">The running one.</param>
     /// <param name="read">Reads the recorded contract.</param>
     /// <param name="time">The host's.</param>
-    private LaterNumbers(Contract build, Func<CancellationToken, Task<ContractHistory>> read, TimeProvider time)
+    private LaterNumbers(Contract build, Func<CancellationToken, Task<KnownContract>> read, TimeProvider time)
     {
         _read = read;
         _time = time;
@@ -35,8 +35,8 @@ internal sealed class LaterNumbers
             select ((root.Key, part.Key[1..]), part.Value)).ToDictionary();
     }
 
-    /// <inheritdoc cref="LaterNumbers(Contract, Func{CancellationToken, Task{ContractHistory}}, TimeProvider)"/>
-    public static void Guard(ClusterCalls calls, Contract build, Func<CancellationToken, Task<ContractHistory>> read)
+    /// <inheritdoc cref="LaterNumbers(Contract, Func{CancellationToken, Task{KnownContract}}, TimeProvider)"/>
+    public static void Guard(ClusterCalls calls, Contract build, Func<CancellationToken, Task<KnownContract>> read)
     {
         var guard = new LaterNumbers(build, read, calls.Clock);
         EventGuard.Of(calls).Require = guard._withEnums.Count == 0 ? null : guard.RequireNamedAsync;
@@ -79,6 +79,24 @@ internal sealed class LaterNumbers
     private static Int128 BitsOf(Shape shape) =>
         (shape.Values ?? []).Keys.Aggregate(Int128.Zero, (bits, number) => bits | Int128.Parse(number, CultureInfo.InvariantCulture));
 
+    /// <returns>Who names the number, with the remedy; null for nobody.</returns>
+    private static string? FindNamer(KnownContract known, string path, Shape own, decimal number)
+    {
+        if (Names(known.History.Last.AllShapes()))
+        {
+            return "a later build names: deploy that build";
+        }
+
+        // An earlier build's number has left the union by a declaration.
+        var isRemoved = IsNamed(number, own with { Values = known.History.Numbers.GetValueOrDefault(path.ToLowerInvariant()) ?? [] });
+        var publisher = known.Uses.FirstOrDefault(each => each.Publishes && Names(each.Use.Classes.WithAllParts(each.Use.Topic)));
+        return isRemoved || publisher is null ? null : $"service '{publisher.Service}' names: add that member to this service's enum";
+
+        bool Names(IEnumerable<(string Path, Shape Shape)> shapes) =>
+            shapes.Any(each => each.Path.Equals(path, StringComparison.OrdinalIgnoreCase)
+                && each.Shape.Values is not null && IsNamed(number, each.Shape with { Type = own.Type }));
+    }
+
     private async ValueTask RequireNamedAsync(string topic, Event stored, CancellationToken cancellation)
     {
         if (!_withEnums.TryGetValue((topic, stored.Type), out var shape) || JsonOf(stored) is not { } json)
@@ -93,13 +111,10 @@ internal sealed class LaterNumbers
                 continue;
             }
 
-            var union = (await _read(cancellation).ConfigureAwait(false)).Last.AllShapes();
-            var all = union.FirstOrDefault(each => each.Path.Equals(path, StringComparison.OrdinalIgnoreCase)).Shape;
-            if (all?.Values is not null && IsNamed(number, all with { Type = own.Type }))
+            if (FindNamer(await _read(cancellation).ConfigureAwait(false), path, own, number) is { } namer)
             {
                 throw new JsonException(
-                    $"the event '{stored.Type}' at offset {stored.Offset} has the number {number} in {path}, "
-                    + "which only a later build names: deploy that build");
+                    $"the event '{stored.Type}' at offset {stored.Offset} has the number {number} in {path}, which only {namer}");
             }
 
             _unnamedAt[(path, number)] = _time.GetTimestamp();

@@ -19,19 +19,11 @@ internal sealed class ReaderRules(Contract build, ContractHistory history, IRead
 
     /// <summary>Two services that both publish and read a topic could wait for each other, so each can declare such a change.</summary>
     /// <returns>A line for each member that a reader would lose.</returns>
-    public List<string> FindBrokenReaders(IReadOnlySet<string> declared) => history.HasAccepted(build) ? [] :
-    [
-        .. (from reader in _others.Where(each => each.Reads)
-            let topic = reader.Use.Topic
-            let before = PublishedBefore(topic)
-            where before is not null && MayPublish(topic)
-            let after = Published(build.Topics, topic) ?? PublishedByOthers(topic).FirstOrDefault()
-            from lost in Misfits("", "", after ?? new(Shape.Object), reader.Use.Classes).Except(Misfits("", "", before, reader.Use.Classes))
-            let intent = $"{reader.Service} reads {lost[1..]}"
-            where !reader.Publishes || !declared.Contains(intent)
-            let remedy = reader.Publishes ? $". If it has no need of that, declare {MeaningChange.DeclarationOf(intent)}" : ""
-            select $"{intent} of topic '{topic}'{remedy}").Distinct(),
-    ];
+    public List<string> FindBrokenReaders(IReadOnlySet<string> declared) => history.HasAccepted(build) ? [] : FindLosses(declared);
+
+    /// <summary>An accepted build always starts again, even if a reader has come to need a later one.</summary>
+    /// <inheritdoc cref="FindBrokenReaders" path="/returns"/>
+    public List<string> FindLossesOfRollback(IReadOnlySet<string> declared) => history.HasAccepted(build) ? FindLosses(declared) : [];
 
     /// <summary>A service may well publish without a registration, if it is alone or only has tables of a topic of its own.</summary>
     /// <returns>A line for each topic of which the build reads something that no service publishes.</returns>
@@ -86,6 +78,20 @@ internal sealed class ReaderRules(Contract build, ContractHistory history, IRead
             ? names.Intersect(read.Values![number]).Any()
             : !published.Names().Contains(name);
     }
+
+    private List<string> FindLosses(IReadOnlySet<string> declared) =>
+    [
+        .. (from reader in _others.Where(each => each.Reads)
+            let topic = reader.Use.Topic
+            let before = PublishedBefore(topic)
+            where before is not null && MayPublish(topic)
+            let after = Published(build.Topics, topic) ?? PublishedByOthers(topic).FirstOrDefault()
+            from lost in Misfits("", "", after ?? new(Shape.Object), reader.Use.Classes).Except(Misfits("", "", before, reader.Use.Classes))
+            let intent = $"{reader.Service} reads {lost[1..]}"
+            where !reader.Publishes || !declared.Contains(intent)
+            let remedy = reader.Publishes ? $". If it has no need of that, declare {MeaningChange.DeclarationOf(intent)}" : ""
+            select $"{intent} of topic '{topic}'{remedy}").Distinct(),
+    ];
 
     private Shape? Published(BuildTopics topics, string topic) => Array.Find(topics.Uses, use => use.Topic == topic
         && (use.Roles.HasFlag(TopicRoles.Publishes) || uses.Any(each => each.IsOwner && each.Use.Topic == topic && isOwn(each.Service))))

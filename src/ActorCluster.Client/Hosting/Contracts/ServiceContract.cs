@@ -266,8 +266,13 @@ internal sealed class ServiceContract : IHostedWork
                 _log.LogWarning("Service {Service} may miss events or values: {Finding}", _identity.Name, unpublished);
             }
 
+            foreach (var loss in stored.ReadersOf(build).FindLossesOfRollback(_identity.Options.Changes))
+            {
+                _log.LogWarning("This earlier build of service {Service} lacks what another service reads: {Loss}", _identity.Name, loss);
+            }
+
             DeclaredChanges.Apply(build, _topics, stored.History.After(build, _identity.Options.Changes).Last.Roots, calls.Values);
-            LaterNumbers.Guard(_calls!, build, async token => (await ReadAsync(_calls!, token).ConfigureAwait(false)).History);
+            LaterNumbers.Guard(_calls!, build, token => ReadAsync(_calls!, token));
         }
 
         _isCompared = true;
