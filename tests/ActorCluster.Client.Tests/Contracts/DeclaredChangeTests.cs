@@ -45,6 +45,16 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
     }
 
     [Fact]
+    public async Task A_topic_that_only_a_handler_has_read_can_go()
+    {
+        await Builds.DeployAsync(Build.Publishing<One.Cast>().And(Build.Of<Orders.First.OrderPlaced>().Add));
+
+        await Builds.DeployAsync(Build.Publishing<One.Cast>());
+
+        Assert.Contains("topic votes is removed", await Builds.RefusalOfAsync(Build.Of<Orders.First.OrderPlaced>()));
+    }
+
+    [Fact]
     public async Task A_stream_loads_without_a_removed_class_and_with_the_default_of_a_changed_member()
     {
         var first = await Builds.StartAsync(new(services => services.AddAggregate<One.Ticket>()));

@@ -58,13 +58,15 @@ internal sealed class ContractBuilder
             from topic in Topics.OrderBy(each => each.Root.FullName, StringComparer.Ordinal)
             from stored in topic.Classes.SelectMany(each => each.StoredClasses)
             group ($"/{stored.Key}", Shapes.Of(stored.Value, _values)) by topic.Name into events
-            select (events.Key, new Shape(Shape.Object) { Parts = Shape.Sorted(events) });
+            select (events.Key, new Shape(Shape.Object) { Parts = Shape.Sorted(events), IsOnlyRead = !Publishes(events.Key) });
         var roots = Shape.Sorted(topics.Concat(_roots));
         return new(roots, [.. Names.Select(name => $"{name}").Distinct().Order(StringComparer.Ordinal)])
         {
             Topics = BuildTopics.Of([.. roots.Where(root => Contract.IsTopic(root.Key)).Select(root => UseOf(root.Key, root.Value))]),
         };
     }
+
+    private bool Publishes(string topic) => _topics.Any(each => each.Key.Name == topic && each.Value.HasFlag(TopicRoles.Publishes));
 
     /// <summary>It has no defaults, because those can differ between two instances of one build.</summary>
     private TopicUse UseOf(string topic, Shape events)

@@ -48,12 +48,13 @@ internal static class ContractRules
             EnumRules.Renamed(each.Path, history.Numbers.GetValueOrDefault(each.Path.ToLowerInvariant()) ?? [], each.Shape.Values!));
         var ofRoots = history.Last.Roots.SelectMany(root => build.Roots.TryGetValue(root.Key, out var now)
             ? Compare("", root.Key, root.Value, now)
-            : MustStay(root.Key) && !root.Value.IsRemoved ? [RemovalOfRoot(root.Key)] : []);
+            : MustStay(root.Key, root.Value) && !root.Value.IsRemoved ? [RemovalOfRoot(root.Key)] : []);
         return [.. ofNumbers, .. ofRoots];
     }
 
     /// <summary>The work of a task or a signal that is gone only waits, and the deployment's check finds it.</summary>
-    public static bool MustStay(string root) => Contract.IsTopic(root) || root.StartsWith(Contract.Refusal, StringComparison.Ordinal);
+    public static bool MustStay(string root, Shape shape) =>
+        (Contract.IsTopic(root) && !shape.IsOnlyRead) || root.StartsWith(Contract.Refusal, StringComparison.Ordinal);
 
     /// <summary>Whether the application's own code reads an event's JSON, whatever that is.</summary>
     public static bool IsUpcast(string key, Shape now) => key[0] == '/' && now.Kind == Shape.Opaque;

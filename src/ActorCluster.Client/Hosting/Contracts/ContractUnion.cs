@@ -15,7 +15,7 @@ internal static class ContractUnion
     public static Dictionary<string, Shape> Add(Dictionary<string, Shape> union, Dictionary<string, Shape> build)
     {
         var kept = union.Where(root => !build.ContainsKey(root.Key))
-            .Select(root => (root.Key, root.Value with { IsRemoved = ContractRules.MustStay(root.Key) }));
+            .Select(root => (root.Key, root.Value with { IsRemoved = ContractRules.MustStay(root.Key, root.Value) }));
         var own = build.Select(root => (root.Key, union.TryGetValue(root.Key, out var old) ? Add(root.Key, old, root.Value) : root.Value));
         return Shape.Sorted(own.Concat(kept));
     }

@@ -48,6 +48,9 @@ internal sealed record Shape(string Kind)
     /// <summary>Whether a list is no set.</summary>
     public bool KeepsDuplicates { get; init; }
 
+    /// <summary>Whether the service has no aggregate and no <c>AddEvents</c> for a topic, so that its end loses nothing.</summary>
+    public bool IsOnlyRead { get; init; }
+
     /// <summary>In the union of builds: whether one of them has lacked this part, so that stored data depends on its default.</summary>
     public bool IsAdded { get; init; }
 

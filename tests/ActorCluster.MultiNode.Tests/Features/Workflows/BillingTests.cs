@@ -61,7 +61,8 @@ public sealed class BillingTests : IAsyncLifetime
         StartWorkers();
         await AfterEventsAsync(client, 30);
 
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        // Elsewhere its contract would refuse this build.
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.AddActorClusterClient(Endpoints).AddActorClusterService("billing")
             .AddWorkflows(tasks => tasks.AddOrchestratorFunc("Renewal", BookSetupFeeAsync)).UseVersioning(new() { Version = "2.0" });
         using var changed = builder.Build();

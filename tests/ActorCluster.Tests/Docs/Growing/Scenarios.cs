@@ -22,7 +22,7 @@ internal static class Scenarios
         await shop.PlaceEarlierAsync("4-waiting");
 
         await shop.GrowAsync(tea: 10);
-        await shop.Cluster.Topics.ResumeGroupAsync("orders", "payments");
+        await shop.Cluster.InSpace("default").Topics.ResumeGroupAsync("orders", "payments");
         Assert.Equal("canceled", await shop.CancelAsync("3-canceled"));
         shop.Bank.SilentFor = [];
         await shop.PlaceAsync("1-paid");
