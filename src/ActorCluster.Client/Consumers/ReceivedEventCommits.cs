@@ -64,7 +64,7 @@ public static class ReceivedEventCommits
             Delivery = received.Batch.WireOf(received.Offset).Delivery,
             NextTicket = next?.Ticket ?? 0,
         };
-        await WriteClaims.RequireAsync(calls, commit.Draft.Batches, cancellation).ConfigureAwait(false);
+        await BatchClaims.RequireAsync(calls, commit.Draft.Batches, cancellation).ConfigureAwait(false);
         await commit.Draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try

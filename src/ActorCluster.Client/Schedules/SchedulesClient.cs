@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Messages;
-using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
@@ -72,10 +71,12 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
     public static string PathOf(string name) => $"{Route}/{ApiRequest.Escape("schedule", name)}";
 
     /// <summary>Only a registration claims a schedule.</summary>
-    private async Task<T> UnlessForeignAsync<T>(string name, Func<Task<T>> write, CancellationToken cancellation) =>
-        await WriteClaims.Of(calls).AskAsync(calls, "schedules", name, claims: false, cancellation).ConfigureAwait(false) is { } refusal
-            ? throw new ActorClusterException(ErrorCodes.PermissionDenied, refusal)
-            : await write().ConfigureAwait(false);
+    private async Task<T> UnlessForeignAsync<T>(string name, Func<Task<T>> write, CancellationToken cancellation)
+    {
+        WriteClaims.ThrowIfAny(await WriteClaims.Of(calls).AskAsync(calls, "schedules", name, claims: false, cancellation)
+            .ConfigureAwait(false));
+        return await write().ConfigureAwait(false);
+    }
 
     private async Task<Schedule> ChangeAsync(ApiRequest request, CancellationToken cancellation) =>
         Schedule.Of(await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false));

@@ -27,7 +27,7 @@ internal sealed partial class TopicsClient
             return [await PublishBatchAsync(only, cancellationToken).ConfigureAwait(false)];
         }
 
-        await WriteClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
+        await BatchClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
         var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches)) { IsNewData = true };
         var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf(batches), cancellationToken).ConfigureAwait(false);
         return answer.Read<PublishedBatch[]>("batches");
@@ -38,7 +38,7 @@ internal sealed partial class TopicsClient
         Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
         var command = PublishBodies.Transaction(key, value, version, Written(batches));
-        await WriteClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
+        await BatchClaims.RequireAsync(_calls, batches, cancellationToken).ConfigureAwait(false);
         return PublishBodies.HasSucceeded(await ExecuteAsync(command, cancellationToken).ConfigureAwait(false));
     }
 

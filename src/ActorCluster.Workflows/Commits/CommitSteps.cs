@@ -88,7 +88,7 @@ internal static class CommitSteps
         {
             draft.RequireChecked(calls);
             await draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-            return await WriteClaims.FindRefusalAsync(calls, draft.Batches, cancellation).ConfigureAwait(false);
+            return await BatchClaims.FindRefusalAsync(calls, draft.Batches, cancellation).ConfigureAwait(false);
         }
         catch (ActorClusterException outage) when (outage.Code is not (ErrorCodes.Invalid or ErrorCodes.Conflict or ErrorCodes.NotFound))
         {

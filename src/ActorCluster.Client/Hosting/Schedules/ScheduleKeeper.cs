@@ -1,5 +1,4 @@
 using ActorCluster.Client.Messages;
-using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.Logging;
 

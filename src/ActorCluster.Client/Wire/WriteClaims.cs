@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
-using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client.Topics.Publishing;
+namespace ActorCluster.Client.Wire;
 
 /// <summary>
 /// Asks the nodes whether a named service may write to a topic, or put a schedule. An aggregate's append claims its topic, and any other
@@ -23,30 +22,19 @@ internal sealed class WriteClaims
 
     public static WriteClaims Of(ClusterCalls calls) => calls.State.Get<WriteClaims>();
 
-    /// <exception cref="ActorClusterException">Another service owns a topic, or the cluster cannot tell.</exception>
-    public static async ValueTask RequireAsync(ClusterCalls calls, IEnumerable<EventBatch> batches, CancellationToken cancellation) =>
-        ThrowIfAny(await FindRefusalAsync(calls, batches, cancellation).ConfigureAwait(false));
+    /// <summary>Does nothing for null.</summary>
+    /// <exception cref="ActorClusterException">There is a refusal.</exception>
+    public static void ThrowIfAny(string? refusal)
+    {
+        if (refusal is not null)
+        {
+            throw new ActorClusterException(ErrorCodes.PermissionDenied, refusal);
+        }
+    }
 
-    /// <inheritdoc cref="RequireAsync(ClusterCalls, IEnumerable{EventBatch}, CancellationToken)"/>
+    /// <exception cref="ActorClusterException">Another service owns the topic, or the cluster cannot tell.</exception>
     public static async ValueTask RequireAsync(ClusterCalls calls, string topic, bool claims, CancellationToken cancellation) =>
         ThrowIfAny(await Of(calls).AskAsync(calls, "topics", topic, claims, cancellation).ConfigureAwait(false));
-
-    /// <returns>Null if the service may write all batches.</returns>
-    /// <exception cref="ActorClusterException">The cluster cannot tell.</exception>
-    public static async ValueTask<string?> FindRefusalAsync(
-        ClusterCalls calls, IEnumerable<EventBatch> batches, CancellationToken cancellation)
-    {
-        var own = Of(calls);
-        foreach (var batch in batches)
-        {
-            if (await own.AskAsync(calls, "topics", batch.Topic, batch.IsChecked, cancellation).ConfigureAwait(false) is { } refusal)
-            {
-                return refusal;
-            }
-        }
-
-        return null;
-    }
 
     /// <param name="calls">Tell the space.</param>
     /// <param name="collection">topics or schedules.</param>
@@ -89,14 +77,6 @@ internal sealed class WriteClaims
         ForgetSomeTrials();
         _decisions[key] = new(now, hasClaimed || (claims && refusal is null), refusal);
         return refusal;
-    }
-
-    private static void ThrowIfAny(string? refusal)
-    {
-        if (refusal is not null)
-        {
-            throw new ActorClusterException(ErrorCodes.PermissionDenied, refusal);
-        }
     }
 
     /// <summary>A claim is remembered, so that it takes its name over only once.</summary>
