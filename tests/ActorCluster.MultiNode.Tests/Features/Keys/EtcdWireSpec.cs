@@ -57,9 +57,15 @@ public sealed class EtcdWireSpec(SteadyCluster shared)
             Assert.Equal(put.Header.Revision, read.Header.Revision);
         }
 
+        // The shared cluster writes some entries of its own meanwhile.
+        const ulong Reads = 50;
         var before = await StatusAsync(reader);
-        await TxnAsync(reader, new RequestOp { RequestRange = new RangeRequest { Key = Key } });
-        Assert.Equal(before.RaftIndex, (await StatusAsync(reader)).RaftIndex);
+        for (var i = 0UL; i < Reads; i++)
+        {
+            await TxnAsync(reader, new RequestOp { RequestRange = new RangeRequest { Key = Key } });
+        }
+
+        Assert.InRange((await StatusAsync(reader)).RaftIndex, before.RaftIndex, before.RaftIndex + (Reads / 2));
     }
 
     [Fact]
