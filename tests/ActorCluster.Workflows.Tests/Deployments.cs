@@ -38,9 +38,13 @@ public abstract class Deployments : IAsyncLifetime
 
     private WorkflowService Service => Node.Replica.WorkflowService;
 
+    /// <summary>The node's settings.</summary>
+    protected virtual string Hocon => "";
+
     public async Task InitializeAsync()
     {
-        _node = await ActorClusterTestHost.StartAsync(services => services.AddSingleton(FillableDisk.NewPlatform()).AddWorkflowClient());
+        _node = await ActorClusterTestHost.StartAsync(services =>
+            services.AddSingleton(FillableDisk.NewPlatform()).AddActorCluster(node => node.Hocon = Hocon).AddWorkflowClient());
         Clock.AllowsStuckWorkflows = true;
         Clock.AllowsFailures = true;
     }

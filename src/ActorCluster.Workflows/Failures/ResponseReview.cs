@@ -85,12 +85,12 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
     /// <summary>A timeout and a refused commit throw in no activity, so only the next turn shows them.</summary>
     private void ReviewFailuresOfCluster(RunningTurn turn)
     {
-        foreach (var failed in turn.Request.NewEvents.Select(each => each.TaskFailed))
+        foreach (var failed in turn.Request.NewEvents)
         {
-            if (failed?.FailureDetails is { StackTrace: null or "" } failure
+            if (failed.TaskFailed?.FailureDetails is { StackTrace: null or "" } failure
                 && failure.ErrorType is "System.TimeoutException" or ErrorCodes.PermissionDenied or ErrorCodes.NoSpace)
             {
-                var call = turn.Request.PastEvents.LastOrDefault(each => each.EventId == failed.TaskScheduledId)?.TaskScheduled;
+                var call = turn.CallOf(failed)?.TaskScheduled;
                 log.StepFailed(turn.InstanceId, call?.Name ?? "activity", thrown: null, failure.ErrorMessage);
             }
         }

@@ -12,7 +12,7 @@ internal class HeldItem(string token, int defaults = 0)
     /// <summary>The turn or the attempt whose code runs in this flow; null outside a worker of <c>AddWorkflows</c>.</summary>
     public static HeldItem? Current { get => Ambient.Value; set => Ambient.Value = value; }
 
-    public string Token => token;
+    public string Token { get; protected set; } = token;
 
     public EarlierDefaults Earlier => new(defaults);
 }

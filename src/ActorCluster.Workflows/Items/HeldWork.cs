@@ -49,13 +49,15 @@ internal sealed class HeldWork
         _ => null,
     };
 
-    public HeldItem Add(P.WorkItem item)
+    /// <param name="item">The item.</param>
+    /// <param name="live">The live execution's turn, if one takes it.</param>
+    public HeldItem Add(P.WorkItem item, RunningTurn? live = null)
     {
         var token = item.CompletionToken;
         Interlocked.Increment(ref _received);
         return _items[token] = item switch
         {
-            { OrchestratorRequest: { } turn } => new RunningTurn(token, turn),
+            { OrchestratorRequest: { } turn } => live ?? new RunningTurn(token, turn),
             { ActivityRequest: { } activity } => new RunningActivity(token, activity),
             _ => new HeldItem(token),
         };

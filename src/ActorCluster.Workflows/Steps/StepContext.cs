@@ -12,7 +12,15 @@ namespace ActorCluster.Workflows.Steps;
 /// <param name="ownInput">The instance's input.</param>
 internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn, object? ownInput) : ForwardingContext(sdk)
 {
-    public override TaskOrchestrationEntityFeature Entities => Inner.Entities;
+    /// <summary>The SDK's runner of live executions cannot read all messages of entities.</summary>
+    public override TaskOrchestrationEntityFeature Entities
+    {
+        get
+        {
+            turn.Live?.End();
+            return Inner.Entities;
+        }
+    }
 
     public override T GetInput<T>() => (T)ownInput!;
 
@@ -54,6 +62,20 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn
     }
 
     public override void SendEvent(string instanceId, string eventName, object payload) => Inner.SendEvent(instanceId, eventName, payload);
+
+    /// <summary>A live execution would forget this in its next turn.</summary>
+    public override void ContinueAsNew(object? newInput = null, bool preserveUnprocessedEvents = true)
+    {
+        turn.Live?.End();
+        Inner.ContinueAsNew(newInput, preserveUnprocessedEvents);
+    }
+
+    /// <inheritdoc cref="ContinueAsNew(object?, bool)"/>
+    public override void ContinueAsNew(ContinueAsNewOptions options)
+    {
+        turn.Live?.End();
+        Inner.ContinueAsNew(options);
+    }
 
     /// <summary>The SDK would give a retry handler its own context, whose calls would have no number.</summary>
     private TaskOptions OptionsOf(Step step, TaskOptions? options)

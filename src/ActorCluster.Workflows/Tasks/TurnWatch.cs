@@ -1,3 +1,5 @@
+using ActorCluster.Workflows.Live;
+
 namespace ActorCluster.Workflows.Tasks;
 
 /// <summary>
@@ -10,7 +12,8 @@ namespace ActorCluster.Workflows.Tasks;
 /// </summary>
 /// <param name="hasLeftTurn">Told on the other thread, because the turn's response may have been sent by then.</param>
 /// <param name="scope">Refuses a step in the scope of another space.</param>
-internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope)
+/// <param name="live">Null in a replay. Each of its turns has another synchronization context.</param>
+internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope, LiveExecution? live)
 {
     public const string LeftTurn = "its code has continued outside its turn. " + Advice;
 
@@ -29,12 +32,12 @@ internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope)
     /// <summary>Whether the code has ended, but the SDK will not end its instance before a timer fires.</summary>
     public bool HasLeftTimer => _hasCodeEnded && HasOpenTimer;
 
-    private bool HasOpenTimer => _timers.Exists(timer => IsOpen(timer.Fired));
+    private bool HasOpenTimer => HasOpen(_timers, static timer => timer.Fired);
 
     /// <summary>Returns false outside the turn. The SDK's context must not be called there, because it is not thread-safe.</summary>
     public bool Admit()
     {
-        if (SynchronizationContext.Current == _turn)
+        if (live?.RunsOnThisThread ?? SynchronizationContext.Current == _turn)
         {
             return true;
         }
@@ -102,7 +105,7 @@ internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope)
     /// <param name="bringsProgress">Whether the turn's response ends the instance, or has a step whose result starts a turn.</param>
     public string? FindStall(bool bringsProgress)
     {
-        var canGoOn = bringsProgress || _hasCodeEnded || _waits.Exists(IsOpen) || HasOpenTimer;
+        var canGoOn = bringsProgress || _hasCodeEnded || HasOpen(_waits, static wait => wait) || HasOpenTimer;
         if (_hasLeftTurn)
         {
             return LeftTurn;
@@ -111,11 +114,21 @@ internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope)
         return canGoOn ? null : AwaitsNothing;
     }
 
-    private static bool IsOpen(Task wait) => !wait.IsCompleted;
+    /// <summary>Drops the latest tasks that have ended, so that a live execution never looks at one twice.</summary>
+    private static bool HasOpen<T>(List<T> all, Func<T, Task> taskOf)
+    {
+        while (all.Count > 0 && taskOf(all[^1]).IsCompleted)
+        {
+            all.RemoveAt(all.Count - 1);
+        }
+
+        return all.Count > 0;
+    }
 
     private TTask Add<TTask>(TTask wait)
         where TTask : Task
     {
+        HasOpen(_waits, static each => each); // An ended task holds its result.
         _waits.Add(wait);
         return wait;
     }

@@ -3,9 +3,13 @@ using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Legacy.Canceling;
+using ActorCluster.Workflows.Live;
 using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Values;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker.Shims;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows.Tasks;
 
@@ -17,11 +21,26 @@ namespace ActorCluster.Workflows.Tasks;
 /// </summary>
 internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues values, IServiceProvider host)
 {
-    public ITaskOrchestrator Around(ITaskOrchestrator code) => new Runner(this, code);
+    /// <summary>What the SDK's runner needs to make the same contexts as its worker.</summary>
+    private IServiceProvider SessionServices => field ??= new ServiceCollection()
+        .AddSingleton(new DurableTaskShimFactory(values.Options, host.GetService<ILoggerFactory>())).BuildServiceProvider();
 
-    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? ticket)
+    public ITaskOrchestrator Around(ITaskOrchestrator code) =>
+        new Runner(code.OutputType, (sdk, ticket) => BeginAsync(code, sdk, work.Redeem<RunningTurn>(ticket)));
+
+    private Task<object?> BeginAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, RunningTurn turn)
     {
-        var turn = work.Redeem<RunningTurn>(ticket);
+        if (turn.Live is not { } live)
+        {
+            return RunAsync(code, sdk, turn);
+        }
+
+        live.Run(new Runner(code.OutputType, (session, _) => RunAsync(code, session, turn)), SessionServices);
+        return StandIn.EndLike(turn, sdk);
+    }
+
+    private async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, RunningTurn turn)
+    {
         HeldItem.Current = turn;
         turn.Values = values;
         var input = values.Converter.Deserialize(turn.Start!.Input, code.InputType);
@@ -34,7 +53,7 @@ internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues v
 
         if (!turn.Earlier.HasUnwatchedCode)
         {
-            turn.Watch = new(() => NoteLeft(turn), new(SpaceOfHost));
+            turn.Watch = new(() => NoteLeft(turn), new(SpaceOfHost), turn.Live);
             context = new WatchedContext(context, turn.Watch, new(context, values.Converter, new(turn.Request)));
         }
 
@@ -56,6 +75,7 @@ internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues v
         }
         finally
         {
+            turn.Live?.End();
             turn.Watch?.NoteEndOfCode();
             turn.Waits.HasCodeEnded = true;
         }
@@ -63,6 +83,7 @@ internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues v
 
     private void NoteLeft(RunningTurn turn)
     {
+        turn.Live?.End();
         log.Stalled(turn, TurnWatch.LeftTurn);
         work.Stalls.Add(turn, TurnWatch.LeftTurn);
     }
@@ -79,12 +100,12 @@ internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues v
         return turn.Earlier.RunsOnAfterCancel ? new CanceledRun(sdk) : new CleanupOnlyRun(sdk, new(turn.Request));
     }
 
-    private sealed class Runner(WorkflowRuns runs, ITaskOrchestrator code) : ITaskOrchestrator
+    private sealed class Runner(Type outputType, Func<TaskOrchestrationContext, object?, Task<object?>> run) : ITaskOrchestrator
     {
         public Type InputType => typeof(RawValue);
 
-        public Type OutputType => code.OutputType;
+        public Type OutputType => outputType;
 
-        public Task<object?> RunAsync(TaskOrchestrationContext context, object? input) => runs.RunAsync(code, context, input);
+        public Task<object?> RunAsync(TaskOrchestrationContext context, object? input) => run(context, input);
     }
 }

@@ -10,8 +10,10 @@ namespace ActorCluster.Workflows.Values;
 /// <summary>How a host's worker converts and checks the values of its tasks.</summary>
 internal sealed class WorkerValues(IOptionsMonitor<DurableTaskWorkerOptions> options)
 {
+    public DurableTaskWorkerOptions Options => options.CurrentValue;
+
     /// <summary>The converter that the SDK uses.</summary>
-    public DataConverter Converter => options.CurrentValue.DataConverter;
+    public DataConverter Converter => Options.DataConverter;
 
     /// <exception cref="System.Text.Json.JsonException">Its declared type would lose a part of the value.</exception>
     public void Check(HeldItem item, DeclaredValue value)

@@ -5,7 +5,7 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Worker;
 
 /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
-internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork work, Func<P.WorkItem, Task> giveBack)
+internal sealed class ItemReader(TurnFeed items, HeldWork work, Func<P.WorkItem, Task> giveBack)
     : IAsyncStreamReader<P.WorkItem>
 {
     public required WorkerConnection Connection { get; init; }
@@ -44,7 +44,7 @@ internal sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork 
 
             if (!work.IsStopping)
             {
-                if (work.Add(Current) is RunningTurn held && !EarlyTurns.IsFollower(held.Token))
+                if (work.Add(Current, items.TakeLive(Current.CompletionToken)) is RunningTurn held && !EarlyTurns.IsFollower(held.Token))
                 {
                     held.KeepReceived();
                 }

@@ -2,6 +2,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Live;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Transport;
 using Grpc.Core;
@@ -55,6 +56,11 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
             {
                 if (response is not null && work.Find(token) is RunningTurn turn)
                 {
+                    if (turn.Live?.TryHold(token) == false)
+                    {
+                        return Activator.CreateInstance<TResponse>();
+                    }
+
                     Amend(turn, response);
                 }
 
@@ -106,6 +112,12 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
             case { OrchestratorRequest: { } request } when work.Hold(item) is RunningTurn turn:
                 Issue(turn, request.PastEvents);
                 Issue(turn, request.NewEvents);
+                if (turn.Live is { } live)
+                {
+                    live.Decoded = request;
+                    item.OrchestratorRequest = StandIn.RequestOf(turn, request);
+                }
+
                 break;
         }
     }
@@ -116,6 +128,11 @@ internal sealed class TicketInterceptor(HeldWork work, EventHeaders? headers, Fa
     /// </summary>
     private void Amend(RunningTurn turn, P.OrchestratorResponse response)
     {
+        if (turn.Live is { } live)
+        {
+            StandIn.Fill(response, live);
+        }
+
         var cause = headers is { IsEmpty: false } ? HeaderTags.Read(turn.Start?.Tags) : null;
         var trace = turn.Start?.ParentTraceContext is { TraceParent.Length: > 0 } own ? own : null;
         foreach (var action in response.Actions)

@@ -1,14 +1,17 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Live;
 using Grpc.Core;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
 
 /// <summary>
-/// A worker's stream as the SDK must see it. Each turn gets its whole history, although the node sends only the new part. An early turn
-/// appears when its activity has a result. <see cref="TurnNote"/> describes both.
+/// A worker's stream as the SDK must see it. Each turn gets its whole history or a live execution, although the node sends only the new
+/// part. An early turn appears when its activity has a result. <see cref="TurnNote"/> describes both.
 /// </summary>
 internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
 {
@@ -16,7 +19,11 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
     private readonly Channel<P.WorkItem> _items =
         Channel.CreateUnbounded<P.WorkItem>(new() { SingleReader = true, AllowSynchronousContinuations = true });
 
-    private readonly Dictionary<string, P.HistoryEvent[]> _histories = [];
+    private readonly Dictionary<string, KeptHistory> _histories = [];
+
+    /// <summary>The turns of live executions that the SDK has not read yet, by completion token.</summary>
+    private readonly ConcurrentDictionary<string, RunningTurn> _live = [];
+
     private readonly IAsyncStreamReader<P.WorkItem> _stream;
     private Task? _receiving;
 
@@ -47,8 +54,8 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
         return false;
     }
 
-    /// <summary>An application's interceptor may change a turn's events in place, for example to decrypt their payloads.</summary>
-    private static IEnumerable<P.HistoryEvent> CopiesOf(IEnumerable<P.HistoryEvent> events) => events.Select(each => each.Clone());
+    /// <summary>The turn of the live execution that takes an item; null for none.</summary>
+    public RunningTurn? TakeLive(string token) => _live.TryRemove(token, out var turn) ? turn : null;
 
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
@@ -62,11 +69,11 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
                     Early.ForgetExpired();
                 }
 
-                if (item.OrchestratorRequest is not { } turn)
+                if (item.OrchestratorRequest is null)
                 {
                     _items.Writer.TryWrite(item);
                 }
-                else if (ApplyNote(turn) is { EarlyBasis.IsEmpty: false } note)
+                else if (ApplyNote(item) is { EarlyBasis.IsEmpty: false } note)
                 {
                     Early.Prepare(item, note.EarlyBasis);
                 }
@@ -83,26 +90,27 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
     }
 
     /// <summary>Takes the note off a turn, and completes its history.</summary>
-    private TurnNote? ApplyNote(P.OrchestratorRequest turn)
+    private TurnNote? ApplyNote(P.WorkItem item)
     {
+        var turn = item.OrchestratorRequest;
         if (!turn.Properties.Remove(WorkerProtocol.TurnNote, out var encoded))
         {
             return null;
         }
 
         var note = TurnNote.Parser.ParseFrom(Convert.FromBase64String(encoded.StringValue));
-        var kept = note.ExtendsKept ? _histories[turn.InstanceId] : [];
+        var kept = note.ExtendsKept ? _histories[turn.InstanceId] : note.Keep ? new KeptHistory() : null;
+
+        // An instance whose last turn was elsewhere, or long ago, is not likely to get its next one here soon.
+        if (kept?.Complete(item, mayBeLive: note is { MayStayLive: true, ExtendsKept: true, Keep: true }) is { } live)
+        {
+            _live[item.CompletionToken] = live;
+        }
+
         _histories.Remove(turn.InstanceId);
         if (note.Keep)
         {
-            _histories[turn.InstanceId] = [.. kept, .. CopiesOf(turn.PastEvents)];
-        }
-
-        if (note.ExtendsKept)
-        {
-            P.HistoryEvent[] whole = [.. CopiesOf(kept), .. turn.PastEvents];
-            turn.PastEvents.Clear();
-            turn.PastEvents.AddRange(whole);
+            _histories[turn.InstanceId] = kept!;
         }
 
         foreach (var id in note.Forget)

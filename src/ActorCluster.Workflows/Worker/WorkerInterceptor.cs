@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Commits;
@@ -33,6 +34,9 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     /// <summary>Those of the current stream.</summary>
     private volatile EarlyTurns? _early;
 
+    /// <summary>About how much of the heap the histories and live executions of long instances may take.</summary>
+    public static long MaxCachedBytes => Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+
     public required DeclaredLimits Limits { get; init; }
 
     public required WorkerConnection Connection { get; init; }
@@ -50,7 +54,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         }
 
         Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
-        headers.Add(WorkerProtocol.TurnNote, "true");
+        headers.Add(WorkerProtocol.TurnNote, MaxCachedBytes.ToString(CultureInfo.InvariantCulture));
         if (newestVersion() is { } version)
         {
             headers.Add(WorkerProtocol.NewestVersionHeader, "v" + Uri.EscapeDataString(version));
@@ -155,6 +159,12 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             return;
         }
 
+        if (turn.Live is { IsDeclined: true })
+        {
+            await _hub.AbandonTaskOrchestratorWorkItemAsync(new() { CompletionToken = turn.Token }, options).ConfigureAwait(false);
+            return;
+        }
+
         Review.Review(turn, response, work.Stalls);
         var isEarly = EarlyTurns.IsEarly(turn.Token);
         var cancellation = options.CancellationToken;
@@ -179,6 +189,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             return;
         }
 
+        turn.Live?.Release();
         if (responses.Following is null
             || !await EarlyResults.TrySendAsync(channel.Invoker, early!, new(), responses, options).ConfigureAwait(false))
         {

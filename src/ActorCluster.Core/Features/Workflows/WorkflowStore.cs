@@ -119,6 +119,9 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     WorkItem IWorkOwners.TakeMessages(WorkItem turn) =>
         turn.Kind == WorkKind.Turn ? Inboxes.TakeMessages(turn) : Entities.TakeMessages(turn);
 
+    bool IWorkOwners.IsOfLongInstance(WorkItem item) =>
+        item.Kind == WorkKind.Turn && !Context.Earlier.SpreadsLongInstances && HistoryMark.Of(Instances.Find(item.Key.Id)!).IsLong;
+
     void IWorkOwners.ParkingChanged(string id) => Instances.Announce(id);
 
     FlowClass IWorkOwners.Reclassify(WorkItem item)

@@ -91,6 +91,12 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Two executions of one workflow instance can have turns with the same time.</summary>
     public bool RepeatsTurnTimes => agreedFormat < LogFormat.SafeRules;
 
+    /// <summary>Beside a fan-out, the turn after a workflow's newest step waits too.</summary>
+    public bool PausesAfterEveryResult => agreedFormat < LogFormat.SafeRules;
+
+    /// <summary>A long workflow's turn goes to the least busy worker, like any other.</summary>
+    public bool SpreadsLongInstances => agreedFormat < LogFormat.SafeRules;
+
     /// <summary>The request IDs of a stream are not indexed, and a forgetting keeps only those of its last 1,000 events.</summary>
     public bool OmitsRequestIndex => agreedFormat < LogFormat.SafeRules;
 

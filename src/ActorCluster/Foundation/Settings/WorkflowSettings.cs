@@ -13,6 +13,8 @@ internal sealed record WorkflowSettings(
     /// <summary>For programs that make their settings themselves.</summary>
     public static WorkflowSettings Default => field ??= Read(new(NodeSettingsReader.Reference().GetConfig(Section), Section, []));
 
+    public bool ReplaysEveryTurn { get; init; }
+
     public long KeepEndedMs => (long)KeepEnded.TotalMilliseconds;
 
     public static WorkflowSettings Read(SettingsReader reader)
@@ -30,7 +32,10 @@ internal sealed record WorkflowSettings(
                 Milliseconds("turn-timeout", brief, day),
                 Milliseconds("activity-timeout", brief, 365 * day),
                 reader.Size("max-history-bytes", 1 << 10, 512 << 20),
-                reader.Integer("max-history-events", 10, 10_000_000)));
+                reader.Integer("max-history-events", 10, 10_000_000)))
+        {
+            ReplaysEveryTurn = reader.Switch("replay-every-turn"),
+        };
 
         long Milliseconds(string key, TimeSpan min, TimeSpan max) => (long)reader.Duration(key, min, max).TotalMilliseconds;
     }

@@ -36,7 +36,7 @@ internal sealed class TestSettings : IDisposable
             kept.Remove("archive");
         }
 
-        return confined;
+        return confined.WithFallback(ConfigurationFactory.ParseString($"{Root}.workflows.replay-every-turn = on"));
     }
 
     /// <summary>Makes the node found its cluster with a backup. Call it before the node starts.</summary>

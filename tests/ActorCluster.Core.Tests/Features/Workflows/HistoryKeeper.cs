@@ -3,9 +3,9 @@ using ActorCluster.Core.Workflows;
 namespace ActorCluster.Core.Tests.Workflows;
 
 /// <summary>Both ends of a stream whose worker keeps histories and is offered early turns.</summary>
-internal sealed class HistoryKeeper(WorkflowRig rig, long worker, long maxWeight = 8 << 20)
+internal sealed class HistoryKeeper(WorkflowRig rig, long worker, long maxWeight = 8 << 20, long maxLongWeight = 0)
 {
-    private readonly KeptHistories _kept = new(maxWeight);
+    private readonly KeptHistories _kept = new(maxWeight, maxLongWeight);
     private readonly Dictionary<string, IReadOnlyList<WorkflowEvent>> _histories = [];
     private long _lastSent;
 

@@ -8,6 +8,9 @@ internal interface IWorkOwners
     /// <summary>Fixes the messages of a turn that is being leased.</summary>
     WorkItem TakeMessages(WorkItem turn);
 
+    /// <summary>Whether an item is the turn of an instance that one worker should keep in its memory.</summary>
+    bool IsOfLongInstance(WorkItem item);
+
     /// <summary>Gets the ID of an instance or entity when one of its items is parked or blocked, or no longer is.</summary>
     void ParkingChanged(string id);
 

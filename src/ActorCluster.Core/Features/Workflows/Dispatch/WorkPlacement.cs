@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
@@ -172,7 +173,7 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
         work.Lease(item, able.Length == 1 ? able[0] : Choose(able, item));
     }
 
-    private static WorkerSlots Choose(WorkerSlots[] able, WorkItem item)
+    private WorkerSlots Choose(WorkerSlots[] able, WorkItem item)
     {
         // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
         var untried = item.IsBlocked ? Array.Find(able, worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
@@ -187,6 +188,12 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
         if (refusals == 0 && Array.Find(able, each => each.GateOf(item.Kind, item.Name)?.Circuit.Stage == CircuitStage.Probing) is { } due)
         {
             return due;
+        }
+
+        // Rendezvous hashing: an instance stays with the worker that has its live execution, unless that one is full or gone.
+        if (refusals == 0 && !item.IsBlocked && owners.IsOfLongInstance(item))
+        {
+            return able.MaxBy(worker => StableId.Of(Encoding.UTF8.GetBytes($"{worker.Worker.Id} {item.Key.Id}")))!;
         }
 
         return untried ?? (refusals > 0

@@ -69,7 +69,7 @@ internal sealed class Instance(string id, string name)
     /// <summary>Whether the execution has had timers, children or waits for states, which its end must remove.</summary>
     public bool HasWaits { get; set; }
 
-    /// <summary>Whether the inbox has more than results of activities and children.</summary>
+    /// <summary>Whether the inbox has more than results that may wait for the rest of their fan-out.</summary>
     public bool HasUrgentEvents { get; set; }
 
     /// <summary>The entities that the execution has locked or waits to lock. A failed execution keeps the list, but no lock.</summary>

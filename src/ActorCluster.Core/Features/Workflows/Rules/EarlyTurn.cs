@@ -21,10 +21,6 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
     /// <summary>The worker holds the result back during the turn, which must not make the activity time out.</summary>
     private const long MinTimeoutMs = 5000;
 
-    // A longer replay takes more time than the commit that it would save.
-    private const int MaxHistoryEvents = 1000;
-    private const int MaxHistoryBytes = 64 << 10;
-
     /// <summary>Whether the worker that holds an activity may run the next turn early.</summary>
     public static bool MayFollow(WorkItem activity, Instance instance, WorkerSlots worker)
     {
@@ -35,7 +31,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
             Status: WorkflowStatus.Running, OpenTasks: 1, Inbox.Count: 0, Cancel: CancelStage.None, TentativeRewind: RewindReach.None,
         };
         return isFirstAttempt && isAwaitedAlone && instance.LastCommitHash == 0
-            && instance.History is { Events: <= MaxHistoryEvents, Bytes: <= MaxHistoryBytes }
+            && !HistoryMark.Of(instance).IsLong
             && worker.DeadlineOf(activity) - activity.SinceUnixMs >= MinTimeoutMs
             && worker.Worker.TakesWork && worker.Matches(QueueName.Of(Inboxes.TurnOf(instance)));
     }

@@ -6,8 +6,9 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// <summary>Delivers events to instances, and decides when an instance gets its next turn.</summary>
 internal sealed class Inboxes(WorkflowStore workflows)
 {
-    // Every turn replays the whole history. While a large fan-out is open, a turn waits in proportion to the history's length. So the
-    // number of turns does not grow with the fan-out, and its cost is linear.
+    // A turn may replay the whole history. While a large fan-out is open, a turn waits in proportion to the history's length. So the
+    // number of turns does not grow with the fan-out, and its cost is linear. The results of the newest few actions do not wait, because
+    // the code may take those steps in sequence, beside the fan-out.
     private const int PacedFromOpenTasks = 8;
     private const int PacedFromEvents = 200;
     private const int EventsPerPauseMs = 5;
@@ -25,8 +26,13 @@ internal sealed class Inboxes(WorkflowStore workflows)
     public void Deliver(Instance instance, WorkflowEvent message)
     {
         instance.Inbox.Add(workflows.Store, message);
-        instance.HasUrgentEvents |=
-            message.Kind is not (WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted or WorkflowEventKind.LookDue);
+        instance.HasUrgentEvents |= message.Kind switch
+        {
+            WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted =>
+                message.TaskId > instance.NextTask - PacedFromOpenTasks && !workflows.Context.Earlier.PausesAfterEveryResult,
+            WorkflowEventKind.LookDue => false,
+            _ => true,
+        };
         Wake(instance);
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Records;
@@ -9,9 +10,12 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Converts the items of a stream whose worker has asked for a <see cref="TurnNote"/> with each turn.</summary>
-internal sealed class TurnNotes(WorkflowService service)
+/// <param name="service">The node's workflows.</param>
+/// <param name="header">The value with which the worker has asked.</param>
+internal sealed class TurnNotes(WorkflowService service, string header)
 {
-    public KeptHistories Kept { get; } = new();
+    public KeptHistories Kept { get; } =
+        new(maxLongWeight: long.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : 0);
 
     /// <summary>Converts the items of one <see cref="LeasedWorkQuery"/>. An early turn goes before its activity.</summary>
     public IEnumerable<P.WorkItem> ToWire(IReadOnlyList<LeasedItem> items)
@@ -41,6 +45,7 @@ internal sealed class TurnNotes(WorkflowService service)
     {
         note.ExtendsKept = turn.ExtendsKept;
         note.Keep = Kept.Note(turn);
+        note.MayStayLive = Kept.HasRoomForLive(turn.Id) && !service.Settings.ReplaysEveryTurn;
         if (isLast)
         {
             note.Forget.AddRange(Kept.Trim());

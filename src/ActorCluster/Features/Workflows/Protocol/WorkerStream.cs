@@ -38,7 +38,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
         var worker = named is null ? WorkerOf(request) : await named.AdmitAsync(WorkerOf(request), cancellation);
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
-        var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
+        var notes = call.RequestHeaders.GetValue(WorkerProtocol.TurnNote) is { } asked ? new TurnNotes(service, asked) : null;
         if (named is null)
         {
             worker = worker with { Defaults = EarlierDefaults.OfUnnamedWorker(asksForNotes: notes is not null).Stored };
