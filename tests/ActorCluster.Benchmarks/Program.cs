@@ -48,6 +48,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     BreakersCommand.Create(),
     SagasCommand.Create(),
     WorkflowsCommand.Create(),
+    GrowthCommand.Create(),
     ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
 };
 AddSeeded(commands);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.TemplateShop.Growth;
 using ActorCluster.TemplateShop.Stock;
 
 namespace ActorCluster.TemplateShop;
@@ -34,7 +35,11 @@ internal static class ShopProgram
         }
     }
 
-    private static Task Main(string[] arguments) => ServeAsync(arguments.Single(), async settings => settings.TakesOrders
+    private static Task Main(string[] arguments) => arguments is [GrowthLoad.Command, var workers, .. var jobs]
+        ? GrowthLoad.RunAsync(int.Parse(workers), jobs)
+        : ServeAsync(arguments.Single(), StartAsync);
+
+    private static async Task<IShopLoad> StartAsync(ShopSettings settings) => settings.TakesOrders
         ? new OrderLoad(await OwnShop.StartAsync(settings))
-        : new StockLoad(await OwnStockroom<StockRecord>.StartAsync(settings.Endpoints)));
+        : new StockLoad(await OwnStockroom<StockRecord>.StartAsync(settings.Endpoints));
 }
