@@ -11,6 +11,9 @@ internal enum ShopWork
     /// <summary>100 orders begin each second, whether or not the earlier ones are paid.</summary>
     SteadyOrders,
 
+    /// <summary>The same with 50 orders.</summary>
+    LightOrders,
+
     /// <summary>64 callers begin a stream with each command.</summary>
     NewStreams,
 

@@ -7,7 +7,6 @@ internal sealed class OrderLoad(IShop shop) : IShopLoad
 {
     private const int Callers = 64;
     private const int OrdersPerBurst = 2000;
-    private const int SteadyOrdersPerSecond = 100;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan RowTimeout = TimeSpan.FromMinutes(2);
@@ -23,9 +22,10 @@ internal sealed class OrderLoad(IShop shop) : IShopLoad
                 return new(bursts.Count * OrdersPerBurst, bursts.Seconds);
             case ShopWork.SingleOrders:
                 return await Sample.OfCallersAsync(callers: 1, seconds, _ => PlaceOneAsync(Placed++));
-            case ShopWork.SteadyOrders:
+            case ShopWork.SteadyOrders or ShopWork.LightOrders:
+                var perSecond = work == ShopWork.SteadyOrders ? 100 : 50;
                 var clock = Stopwatch.StartNew();
-                var orders = await Task.Factory.StartNew(() => BeginSteadily(seconds), TaskCreationOptions.LongRunning);
+                var orders = await Task.Factory.StartNew(() => BeginSteadily(perSecond, seconds), TaskCreationOptions.LongRunning);
                 return Sample.Of(await Task.WhenAll(orders), clock.Elapsed);
             default:
                 throw new ArgumentOutOfRangeException(nameof(work), work, "a shop takes only orders");
@@ -59,13 +59,13 @@ internal sealed class OrderLoad(IShop shop) : IShopLoad
     private static OrderPlaced EventOf(int number) => new($"item {number % 97}", (uint)(1 + (number % 1000)));
 
     /// <summary>Runs on a thread of its own, so that a busy thread pool adds to the latencies instead of delaying the orders.</summary>
-    private List<Task<TimeSpan>> BeginSteadily(double seconds)
+    private List<Task<TimeSpan>> BeginSteadily(int perSecond, double seconds)
     {
         List<Task<TimeSpan>> orders = [];
         var clock = Stopwatch.StartNew();
-        while (orders.Count < seconds * SteadyOrdersPerSecond)
+        while (orders.Count < seconds * perSecond)
         {
-            var early = TimeSpan.FromSeconds((double)orders.Count / SteadyOrdersPerSecond) - clock.Elapsed;
+            var early = TimeSpan.FromSeconds((double)orders.Count / perSecond) - clock.Elapsed;
             Thread.Sleep(early > TimeSpan.Zero ? early : TimeSpan.Zero);
             var number = Placed++;
             var began = clock.Elapsed;

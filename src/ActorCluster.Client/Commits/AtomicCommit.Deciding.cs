@@ -36,6 +36,36 @@ public sealed partial class AtomicCommit
     public Task<T?> UpdateAsync<T>(object id, string requestId, Func<T?, IEnumerable<object>> decide)
         where T : class => RunAsync(transaction => StateAfterAsync(transaction, UpdateOf(id, decide).Once(requestId)));
 
+    /// <summary>
+    /// Begins an aggregate's stream, unless it has events. A new stream takes no read: if it turns out to have events, the handler or the
+    /// function that has this commit runs again.
+    /// </summary>
+    /// <typeparam name="T">An aggregate with declared events.</typeparam>
+    /// <param name="id">The stream's key, or an ID that <see cref="StreamKey.Of"/> takes.</param>
+    /// <param name="events">Its first events.</param>
+    /// <returns>False if the aggregate exists. The call has then added nothing.</returns>
+    /// <exception cref="ArgumentException">There is no event.</exception>
+    /// <inheritdoc cref="UpdateAsync{T}(object, Func{T, IEnumerable{object}})" path="/exception"/>
+    public Task<bool> TryCreateAsync<T>(object id, params IEnumerable<object> events)
+        where T : class => RunAsync(async transaction =>
+    {
+        ArgumentNullException.ThrowIfNull(events);
+        object[] first = [.. events];
+        if (first.Length == 0)
+        {
+            throw new ArgumentException("give at least one event", nameof(events));
+        }
+
+        var isNew = false;
+        var update = UpdateOf<T>(id, state =>
+        {
+            isNew = state is null;
+            return isNew ? first : [];
+        });
+        await transaction.RunAsync(update with { ExpectsNew = true, ShowsState = false }).ConfigureAwait(false);
+        return isNew;
+    });
+
     /// <summary>Runs a decision on each of several aggregates, as <c>UpdateAsync</c> does, but loads them all with one call.</summary>
     /// <typeparam name="T">An aggregate with declared events.</typeparam>
     /// <param name="keys">The keys of the streams. They decide in this order, and a repeated key sees its earlier events.</param>

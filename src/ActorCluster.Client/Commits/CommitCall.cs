@@ -32,6 +32,7 @@ internal static class CommitCall
         HandlerLoads.In(calls.Space)?.Forget(draft.Batches);
         await BatchClaims.RequireAsync(calls, draft.Batches, cancellation).ConfigureAwait(false);
         var bound = await draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await LocalWorkers.AddFirstTurnAsync(request, bound).ConfigureAwait(false);
         var attempts = new Attempts(bound, requestId is null ? draft.Repetition : Repetition.Idempotent) { Call = Route };
         var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
         return CommitResult.Of(request, response);

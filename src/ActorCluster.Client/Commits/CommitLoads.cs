@@ -248,7 +248,8 @@ internal sealed class CommitLoads(ClusterCalls calls, CancellationToken cancella
     {
         var (topic, key, _) = update;
         var id = update.RequestId;
-        return !IsRepeated && Refusals.AreRequired && UnreadStates.Of(calls).Find<T>(Calls, topic, key, false, id is not null) is { } cached
+        return !IsRepeated && Refusals.AreRequired
+            && UnreadStates.Of(calls).Find<T>(Calls, topic, key, update.ExpectsNew, id is not null) is { } cached
             ? new(topic, key, new(Calls, cached) { IsUnread = true, Request = id is null ? null : (id, false) })
             : null;
     }

@@ -113,6 +113,19 @@ internal abstract class OpenStream(string topic, string key, Basis basis, Ticket
         return result;
     }
 
+    /// <summary>Caches the state after a commit with other parts, so that the stream's next decision needs no read.</summary>
+    public void NoteCommitted(CommitDraft draft, CommitResult result)
+    {
+        // Only a batch that has nothing but these events tells their last offset.
+        var place = draft.Batches.TakeWhile(batch => batch.Topic != topic).Count();
+        var isOwnBatch = IsChanged && draft.Batches.Count(batch => batch.Topic == topic) == 1
+            && draft.Batches[place].Events.Count == _added.Length;
+        if (isOwnBatch && _after is { IsKept: true } after && !result.IsRepeat && result.Batches[place] is { Duplicates: 0 } stored)
+        {
+            Cache(after, stored.LastOffset);
+        }
+    }
+
     /// <summary>Whether the commit's events directly follow the loaded state. Those of a repeat may be part of that state.</summary>
     public async Task<bool> IsFollowedByOwnEventsAsync(CancellationToken cancellation)
     {

@@ -144,6 +144,10 @@ internal sealed class RequestRunner<TResult>(ClusterCalls calls, Func<AtomicComm
     {
         Sent = await CommitCall.SendAsync(_calls, draft, RequestId, Cancellation).ConfigureAwait(false);
         IsRepeat = draft.HasOwnMessageIds && (Sent.IsRepeat || Sent.Batches.Any(batch => batch.Duplicates > 0));
+        if (!draft.HasOwnMessageIds && Commits[0].Transaction!.Loads.Streams is [var first, ..])
+        {
+            first.NoteCommitted(draft, Sent);
+        }
     }
 
     private async Task<DecisionAttempt> AppendAsync(OpenStream stream, CommitDraft draft)

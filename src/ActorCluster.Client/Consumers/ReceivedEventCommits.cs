@@ -66,6 +66,7 @@ public static class ReceivedEventCommits
         };
         await BatchClaims.RequireAsync(calls, commit.Draft.Batches, cancellation).ConfigureAwait(false);
         await commit.Draft.Origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await LocalWorkers.AddFirstTurnAsync(request, calls).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {

@@ -39,7 +39,7 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
     {
         // The response names the tenant. The node refuses the request if the caller is bound to an earlier one.
         var calls = cluster.Client?.Calls.Bound();
-        var path = ErasuresPath(topic, from: "", max: 1);
+        var path = ErasuresPath(topic, from: "", max: 0);
         var reply = calls is null ? null : (await calls.GetAsync(path, cancellation).ConfigureAwait(false)).Read<ErasuresReply>();
         var last = reply?.LastOffset ?? (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.LastOffset ?? 0;
         return new(last)

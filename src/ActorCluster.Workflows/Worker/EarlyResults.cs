@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows.Worker;
 /// <summary>Sends a response together with the turns that have run early after it, which the Durable Task protocol cannot.</summary>
 internal static class EarlyResults
 {
-    private const int MaxResponseBytes = 64 << 10;
+    public const int MaxResponseBytes = 64 << 10;
 
     private static readonly Method<Completions, CompletionStatuses> CompleteWork = new(
         MethodType.Unary,
@@ -65,5 +65,5 @@ internal static class EarlyResults
         return (StatusCode)status.Code == StatusCode.OK;
     }
 
-    private static bool IsSmall(IMessage response) => response.CalculateSize() <= MaxResponseBytes;
+    public static bool IsSmall(IMessage response) => response.CalculateSize() <= MaxResponseBytes;
 }

@@ -57,7 +57,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
     /// <summary>The token of the item whose response takes a turn to the cluster: for an early turn, that of its activity.</summary>
     public static string CarrierOf(string token) => IsEarly(token) ? token[TokenPrefix.Length..] : token;
 
-    /// <summary>The token of the turn after a turn's decision.</summary>
+    /// <summary>The token of a turn that depends on a commit which is not stored yet: a turn's decision, or a start.</summary>
     public static string FollowerOf(string token) => FollowerPrefix + token;
 
     public static bool IsFollower(string token) => token.StartsWith(FollowerPrefix, StringComparison.Ordinal);

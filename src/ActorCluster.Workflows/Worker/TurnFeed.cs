@@ -27,13 +27,16 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
     private readonly IAsyncStreamReader<P.WorkItem> _stream;
     private Task? _receiving;
 
-    public TurnFeed(IAsyncStreamReader<P.WorkItem> stream, int maxTurns, TimeProvider time)
+    public TurnFeed(IAsyncStreamReader<P.WorkItem> stream, int maxTurns, TimeProvider time, TimeProvider? ofCluster = null)
     {
         _stream = stream;
         Early = new(_items.Writer, maxTurns, time);
+        First = new(Early, ofCluster ?? time);
     }
 
     public EarlyTurns Early { get; }
+
+    public FirstTurns First { get; }
 
     public P.WorkItem Current { get; private set; } = new();
 
@@ -98,6 +101,7 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
             return null;
         }
 
+        First.Note(turn);
         var note = TurnNote.Parser.ParseFrom(Convert.FromBase64String(encoded.StringValue));
         var kept = note.ExtendsKept ? _histories[turn.InstanceId] : note.Keep ? new KeptHistory() : null;
 

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Workflows.Commits;
 using ActorCluster.Workflows.Failures;
 using ActorCluster.Workflows.Items;
@@ -76,12 +78,14 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
         var ending = work.Stopped.Token.Register(call.Dispose);
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
-        var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
+        var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System, channel.Calls?.Time);
         _early = feed.Early;
+        var leave = channel.Calls is { } calls ? LocalWorkers.Of(calls).Add(calls.Space, start => RunFirstTurnAsync(feed, start)) : null;
         object items = new ItemReader(feed, work, GiveBackAsync) { Connection = Connection };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";
+            leave?.Invoke();
             ending.Dispose();
             call.Dispose();
         });
@@ -150,6 +154,14 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         }
     }
 
+    private async Task<FirstTurn?> RunFirstTurnAsync(TurnFeed feed, WorkflowStart start)
+    {
+        var stream = work.Stream;
+        var turn = stream == "" || work.IsStopping ? null : await feed.First.RunAsync(start).ConfigureAwait(false);
+        turn?.Stream = stream;
+        return turn;
+    }
+
     /// <summary>An early turn must not hold back its activity's result. If it would have to wait, an ordinary turn follows.</summary>
     private async Task CompleteAsync(RunningTurn turn, P.OrchestratorResponse response, Func<Task> send, CallOptions options)
     {
@@ -197,7 +209,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         }
     }
 
-    /// <summary>The decision's result is not stored yet, so a failure after it is neither logged nor sent.</summary>
+    /// <summary>The commit before the turn is not stored yet, so a failure after it is neither logged nor sent.</summary>
     private void EndFollower(RunningTurn turn, P.OrchestratorResponse response)
     {
         // Code that ends must withdraw its open waits for states, which only an ordinary turn can do.

@@ -47,13 +47,19 @@ internal static class CompareCommand
         DefaultValueFactory = _ => 75,
     };
 
+    private static readonly Option<double> Pace = new("--pace")
+    {
+        Description = "Multiplies the length of each turn",
+        DefaultValueFactory = _ => 1,
+    };
+
     public static Command Create()
     {
         Only.AcceptOnlyFromAmong([.. Tables.Keys]);
         Baselines.AcceptExistingOnly();
         var command = new Command("compare", "Measures ActorCluster and its peers in turn, and prints the tables of performance.md")
         {
-            Only, Rows, Baselines, Alone, Rounds, WarmUp,
+            Only, Rows, Baselines, Alone, Rounds, WarmUp, Pace,
         };
         command.SetAction(async (parsed, _) =>
         {
@@ -62,7 +68,10 @@ internal static class CompareCommand
                 HasPeers: !parsed.GetValue(Alone),
                 parsed.GetValue(Rows)!,
                 parsed.GetValue(Rounds),
-                TimeSpan.FromSeconds(parsed.GetValue(WarmUp)));
+                TimeSpan.FromSeconds(parsed.GetValue(WarmUp)))
+            {
+                Pace = parsed.GetValue(Pace),
+            };
             var tables = parsed.GetValue(Only)!;
             var peers = plan.HasPeers ? await DescribePeersAsync(tables) : "no peer";
             Console.WriteLine($"ActorCluster {Tool.VersionOf<IActorCluster>()} on .NET {Environment.Version}, beside {peers}. "

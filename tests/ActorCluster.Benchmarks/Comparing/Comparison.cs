@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.TemplateShop;
 
@@ -8,7 +9,11 @@ namespace ActorCluster.Benchmarks.Comparing;
 /// <param name="Rows">A load runs if the title of one of its rows contains one of these.</param>
 /// <param name="Rounds">How many turns each system has at each load.</param>
 /// <param name="MaxWarmUp">For each system.</param>
-internal sealed record Plan(IReadOnlyList<Build> Builds, bool HasPeers, IReadOnlyList<string> Rows, int Rounds, TimeSpan MaxWarmUp);
+internal sealed record Plan(IReadOnlyList<Build> Builds, bool HasPeers, IReadOnlyList<string> Rows, int Rounds, TimeSpan MaxWarmUp)
+{
+    /// <summary>Multiplies the length of each turn.</summary>
+    public double Pace { get; init; } = 1;
+}
 
 /// <param name="Name">Heads its column.</param>
 /// <param name="System">Takes the loads.</param>
@@ -18,7 +23,8 @@ internal sealed record Contender<T>(string Name, T System, IReadOnlyList<int> Pr
 
 /// <param name="Sample">The load's result.</param>
 /// <param name="Megabytes">The working set of the system's largest process afterward.</param>
-internal sealed record Turn(Sample Sample, double Megabytes);
+/// <param name="ProcessorMs">The processor time of one call, in the system's processes and in PostgreSQL's.</param>
+internal sealed record Turn(Sample Sample, double Megabytes, double ProcessorMs);
 
 internal sealed record Row(string Title, Func<Turn, double> Figure)
 {
@@ -82,14 +88,37 @@ internal sealed class Comparison<T>(Plan plan, IReadOnlyList<Contender<T>> conte
     private static bool IsLevel(List<double> rates) =>
         rates.Count > LevelPasses && rates[^LevelPasses..].Max() < LevelGain * rates[..^LevelPasses].Max();
 
-    private static async Task<Turn> TakeTurnAsync(Contender<T> contender, Load<T> load)
+    private async Task<Turn> TakeTurnAsync(Contender<T> contender, Load<T> load)
     {
-        var before = ReadProcesses(contender, process => process.TotalProcessorTime.TotalMicroseconds).Sum();
-        var sample = await load.RunAsync(contender.System, load.Seconds);
-        var used = ReadProcesses(contender, process => process.TotalProcessorTime.TotalMicroseconds).Sum() - before;
+        var before = ReadProcessorMs(contender);
+        var sample = await load.RunAsync(contender.System, load.Seconds * plan.Pace);
+        var eachMs = ReadProcessorMs(contender).Sum(now => now.Value - before.GetValueOrDefault(now.Key)) / sample.Count;
         await Console.Error.WriteLineAsync(
-            $"{load.Rows[0].Title}, {contender.Name}: {sample.PerSecond:N0}/s, {used / sample.Count:N0} us of processor time each");
-        return new(sample, ReadProcesses(contender, process => process.WorkingSet64 / 1e6).Max());
+            $"{load.Rows[0].Title}, {contender.Name}: {sample.PerSecond:N0}/s, {eachMs * 1000:N0} us of processor time each");
+        return new(sample, ReadProcesses(contender, process => process.WorkingSet64 / 1e6).Max(), eachMs);
+    }
+
+    /// <summary>By process ID. The systems share PostgreSQL, which works only for the one whose turn it is.</summary>
+    private static Dictionary<int, double> ReadProcessorMs(Contender<T> contender)
+    {
+        var times = ReadProcesses(contender, process => process.TotalProcessorTime.TotalMilliseconds);
+        var byId = contender.ProcessIds.Zip(times).ToDictionary();
+        foreach (var server in Process.GetProcessesByName("postgres"))
+        {
+            using (server)
+            {
+                try
+                {
+                    byId[server.Id] = server.TotalProcessorTime.TotalMilliseconds;
+                }
+                catch (Exception ended) when (ended is InvalidOperationException or Win32Exception)
+                {
+                    // Its connection has closed since the list was made.
+                }
+            }
+        }
+
+        return byId;
     }
 
     private static IEnumerable<double> ReadProcesses(Contender<T> contender, Func<Process, double> read) =>

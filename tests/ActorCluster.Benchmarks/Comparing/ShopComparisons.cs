@@ -22,6 +22,7 @@ internal static class ShopComparisons
             ShopWork.SteadyOrders,
             new("An order at a steady 100/s, p50 in ms", turn => turn.Sample.MedianMs),
             new("The same, p99 in ms", turn => turn.Sample.P99Ms)) with { Seconds = 4, NeedsWarmUp = false },
+        LoadOf(ShopWork.LightOrders, new Row("Processor ms of an order at 50/s", turn => turn.ProcessorMs)) with { NeedsWarmUp = false },
     ];
 
     private static readonly Load<IShopLoad>[] CommandLoads =

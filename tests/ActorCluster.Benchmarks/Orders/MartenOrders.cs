@@ -7,8 +7,6 @@ namespace ActorCluster.Benchmarks.Orders;
 // The peer's application code. Wolverine generates code that calls these types, so they are public.
 public sealed record PlaceOrder(string Id, OrderPlaced Placed);
 
-public sealed record PayOrder(string Id, uint Total);
-
 public sealed record ChargeOrder(string Id, uint Total);
 
 public sealed record OrderCharged(string Id, bool IsPaid);
@@ -19,27 +17,16 @@ public sealed record OrderDocument(string Id, string Item, uint Total, string St
     public Order ToOrder() => new(Id, Item, Total, Status);
 }
 
-public static class PlaceOrderHandler
-{
-    /// <summary>One transaction starts the stream and puts the message into the durable queue.</summary>
-    public static async Task<PayOrder?> Handle(PlaceOrder command, IDocumentSession session)
-    {
-        var stream = await session.Events.FetchForWriting<OrderDocument>(command.Id);
-        var decided = Order.Place(stream.Aggregate?.ToOrder(), command.Placed);
-        stream.AppendMany(decided.Cast<object>());
-        return decided.Length == 0 ? null : new(command.Id, command.Placed.Total);
-    }
-}
-
 /// <summary>The template's workflow. Its start, the bank's response and the outcome are each stored before the next step.</summary>
 public sealed class PaymentSaga : Wolverine.Saga
 {
     public string Id { get; set; } = "";
 
-    public static async Task<(PaymentSaga Saga, ChargeOrder? Next)> Start(PayOrder command, IDocumentSession session)
+    /// <summary>One transaction starts the stream and the saga, and puts the charge into the durable queue.</summary>
+    public static (PaymentSaga Saga, ChargeOrder Next) Start(PlaceOrder command, IDocumentSession session)
     {
-        var order = await session.Events.FetchLatest<OrderDocument>(command.Id);
-        return (new() { Id = command.Id }, order?.Status == "placed" ? new(command.Id, command.Total) : null);
+        session.Events.StartStream<OrderDocument>(command.Id, command.Placed);
+        return (new() { Id = command.Id }, new(command.Id, command.Placed.Total));
     }
 
     public async Task Handle(OrderCharged charged, IDocumentSession session)
@@ -50,9 +37,12 @@ public sealed class PaymentSaga : Wolverine.Saga
     }
 }
 
+/// <summary>Generated code cannot name the template's bank, because the tests' assemblies have a class of that name too.</summary>
+public sealed class PeerBank : Bank;
+
 public static class ChargeOrderHandler
 {
-    public static async Task<OrderCharged> Handle(ChargeOrder command, Bank bank) =>
+    public static async Task<OrderCharged> Handle(ChargeOrder command, PeerBank bank) =>
         new(command.Id, await bank.ChargeAsync(idempotencyKey: command.Id, command.Total, CancellationToken.None));
 }
 

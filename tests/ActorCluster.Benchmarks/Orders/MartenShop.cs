@@ -16,31 +16,29 @@ namespace ActorCluster.Benchmarks.Orders;
 /// <summary>Marten with Wolverine on PostgreSQL, with their options for speed that keep every order and message durable.</summary>
 internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotices commits) : IShop
 {
-    /// <summary>As many as the template has handlers.</summary>
+    /// <summary>As many as there are callers.</summary>
     private const int ParallelSteps = 64;
 
     private readonly IWolverineRuntime _runtime = host.Services.GetRequiredService<IWolverineRuntime>();
 
     public CommitNotices Commits => commits;
 
-    public Bank Bank => host.Services.GetRequiredService<Bank>();
+    public Bank Bank => host.Services.GetRequiredService<PeerBank>();
 
     public static async Task<IShop> StartAsync(string postgres)
     {
         var commits = new CommitNotices();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        builder.Services.AddSingleton<Bank>();
+        builder.Services.AddSingleton<PeerBank>();
         builder.Services.AddMarten(options => Configure(options, postgres, new(commits)))
             .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
         builder.Services.AddWolverine(ExtensionDiscovery.ManualOnly, options =>
         {
             options.UseRuntimeCompilation();
-            options.Discovery.DisableConventionalDiscovery()
-                .IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PaymentSaga)).IncludeType(typeof(ChargeOrderHandler));
+            options.Discovery.DisableConventionalDiscovery().IncludeType(typeof(PaymentSaga)).IncludeType(typeof(ChargeOrderHandler));
             options.Durability.Mode = DurabilityMode.Solo;
             options.Policies.AutoApplyTransactions();
-            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
             options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
             options.LocalQueueFor<OrderCharged>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
         });

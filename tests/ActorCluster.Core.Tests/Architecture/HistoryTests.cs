@@ -65,7 +65,7 @@ public sealed partial class HistoryTests
             "EarlierInstanceRules: CurrentVersion Instance LeasedWorkQuery",
             "EarlierRequestSearch: EventsFeature TopicsService",
             "EarlierRules: EventStore RuleContext",
-            "EarlierStepInputs: CommitSteps ServiceFormat StepCommits",
+            "EarlierStepInputs: CommitSteps LocalWorkers ServiceFormat StepCommits",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",
             "FirstReleaseTables: SqliteDatabase",

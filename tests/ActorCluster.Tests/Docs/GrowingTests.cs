@@ -54,7 +54,7 @@ public sealed class GrowingTests
             var comment = $"// {block.Tag}";
             if (block.Tag == "OrderService.cs")
             {
-                sources.Add(WithMethod(template[block.Tag], block.Code));
+                template[block.Tag] = WithMethod(template[block.Tag], block.Code);
             }
             else if (template.ContainsKey(block.Tag))
             {
@@ -67,7 +67,7 @@ public sealed class GrowingTests
             }
         }
 
-        return sources;
+        return [.. sources, template["OrderService.cs"]];
     }
 
     private static string WithMethod(string source, string method)

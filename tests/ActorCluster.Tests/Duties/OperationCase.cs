@@ -173,6 +173,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     [
         new(Data, Of(new StartWorkflow("w", "name", null))),
         new(Data, Of(new StartAnew(new("anew", "name", null)))),
+        new(Nothing, Of(new RecordFirstTurn("first", Worker: 1, AtUnixMs: 1, Version: "", Defaults: 0, Response: []))),
         new(Data, Of(new RaiseWorkflowEvent("none", "e", null))),
         new(Data, Of(new SignalEntity("@counter@c", "add", null))),
         new(Data, Of(new StartOrSignal("e", null, new("both", "name", null)))),

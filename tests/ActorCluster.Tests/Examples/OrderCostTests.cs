@@ -38,17 +38,12 @@ public sealed class OrderCostTests : IAsyncLifetime
 
     [Fact]
     public Task An_order_takes_this_work_from_its_command_to_its_paid_row() => AssertCostAsync(PayOrderAsync, """
-        6 calls
-          1 /TaskHubSidecarService/CompleteOrchestratorTask
-          2 /actorcluster.commits.Commits/Commit
-          1 /actorcluster.topics.Topics/ReadStreams
-          1 /actorcluster.topics.Topics/Receive
+        2 calls
+          1 /actorcluster.commits.Commits/Commit
           1 /actorcluster.workflows.Workers/CompleteWork
-        5 log entries
-          2 CompleteWork
-          1 ReceiveEvents
-          1 RequireKeys + RequireDelivery + SettleEvents + RequireStreamVersion + StartWorkflow + ReceiveEvents
-          1 RequireKeys + RequireStreamVersion + Publish
+        2 log entries
+          1 CompleteWork
+          1 RequireKeys + RequireStreamVersion + StartWorkflow + Publish + RecordFirstTurn
         8 SQL statements
           2 BEGIN
           2 COMMIT

@@ -104,7 +104,7 @@ public sealed class ServiceStopTests : IAsyncLifetime
 
         var stopping = _app.StopAsync();
         await Eventually.HoldsAsync("the worker has stopped", async () => await ReadWorkersAsync() is []);
-        await Orders.UpdateAsync("late", order => Template::Order.Place(order, new("tea", 5)));
+        await Orders.UpdateAsync("late", _ => [new Template::OrderPlaced("tea", 5)]);
         query.MayGoOn.SetResult();
         await stopping;
 
@@ -171,7 +171,8 @@ public sealed class ServiceStopTests : IAsyncLifetime
 
     private async Task PlaceAsync()
     {
-        await Orders.UpdateAsync("1", order => Template::Order.Place(order, new("tea", 5)));
+        await using var scope = _app.Services.CreateAsyncScope();
+        await scope.ServiceProvider.GetRequiredService<Template::OrderService>().PlaceAsync("1", new("tea", 5));
         await _bank.IsCalled.Task;
     }
 

@@ -10,6 +10,7 @@ using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Tests.Docs;
 using ActorCluster.Tests.Harness;
+using Microsoft.DurableTask.Client;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -58,17 +59,35 @@ public sealed class TemplateMistakeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repeated_order_starts_no_second_payment_even_if_the_first_is_purged()
+    {
+        await using var host = await StartAsync(_ => { });
+        await using var scope = host.Services.CreateAsyncScope();
+        var orders = scope.ServiceProvider.GetRequiredService<Template::OrderService>();
+        var workflows = host.Services.GetRequiredService<DurableTaskClient>();
+        Assert.True(await orders.PlaceAsync("1", new("tea", 5)));
+        await workflows.WaitForInstanceCompletionAsync("payment-1");
+        await workflows.PurgeInstanceAsync("payment-1");
+
+        Assert.True(await orders.PlaceAsync("1", new("tea", 5)));
+        Assert.False(await orders.PlaceAsync("1", new("tea", 6)));
+
+        Assert.Null(await workflows.GetInstanceAsync("payment-1"));
+    }
+
+    [Fact]
     public void A_handler_without_a_consumer_is_named_in_the_log()
     {
+        const string Advice = "Register it with AddConsumer<Reporter>";
         var log = new RecordedLog();
-        var program = typeof(Template::StartPayment).Assembly;
-        using var registered = new ServiceCollection().AddConsumer<Template::StartPayment>("payments").BuildServiceProvider();
+        var program = typeof(Reporter).Assembly;
+        using var registered = new ServiceCollection().AddConsumer<Reporter>("reports").BuildServiceProvider();
 
         ForgottenHandlers.Warn(program, registered.GetServices<ConsumerDefinition>(), log);
-        Assert.Empty(log.Lines);
+        Assert.DoesNotContain(log.Lines, line => line.Contains(Advice));
 
         ForgottenHandlers.Warn(program, [], log);
-        Assert.Contains("Register it with AddConsumer<StartPayment>", Assert.Single(log.Lines));
+        Assert.Contains(log.Lines, line => line.Contains(Advice));
     }
 
     [Fact]

@@ -62,6 +62,7 @@ internal static class WorkflowCoding
         Codec.Of<MoveCircuit>(MoveCircuit.Write, MoveCircuit.Read),
         Codec.Of<ReportStall>(ReportStall.Write, ReportStall.Read),
         Codec.Of<StartAnew>((to, anew) => WriteStart(to, anew.Start), (ref from) => new(ReadStart(ref from))),
+        Codec.Of<RecordFirstTurn>(RecordFirstTurn.Write, RecordFirstTurn.Read),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -78,6 +79,7 @@ internal static class WorkflowCoding
         CompleteWork done when HasStreamEnds(done.Events) || HasStreamEnds(done.NextTurn?.Response ?? []) => LogKind.ShortDecisions,
         StageWork part when HasStreamEnds(part.Events) => LogKind.ShortDecisions,
         StartAnew => LogKind.StartAnew,
+        RecordFirstTurn => LogKind.FirstTurn,
         ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
         ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
         ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,

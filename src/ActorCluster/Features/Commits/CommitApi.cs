@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Commits;
 
 /// <summary>Serves commits.proto, and <c>POST /v1/commit</c>.</summary>
-internal sealed class CommitApi(CommitService commits, RequestSettings limits)
+internal sealed class CommitApi(CommitService commits, FirstTurnReader turns, RequestSettings limits)
 {
     public async ValueTask<IMessage?> CommitAsync(UnaryRequest message, UnaryCall call)
     {
@@ -21,7 +21,8 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
         RequestSpans.Continue(call.Headers);
         var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitChecks.Parse(message.ToBytes().ToArray());
 
-        return await commits.CommitAsync(request, RequiredLog.OfCachedStates(call), UserOf(call.Http), call.RequestAborted);
+        var turn = await turns.ReadAsync(request, call);
+        return await commits.CommitAsync(request, RequiredLog.OfCachedStates(call), UserOf(call.Http), call.RequestAborted, turn);
     }
 
     public async Task PostAsync(HttpContext context)

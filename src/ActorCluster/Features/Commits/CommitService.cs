@@ -13,8 +13,10 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
+using ActorCluster.Workflows;
 using Google.Protobuf;
 using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
+using RecordFirstTurn = ActorCluster.Core.Workflows.RecordFirstTurn;
 
 namespace ActorCluster.Commits;
 
@@ -32,28 +34,41 @@ internal sealed class CommitService(
     /// <param name="logId">The log whose cached states the conditions can confirm; 0 for none.</param>
     /// <param name="user">Owns the request ID, so that no other user can use it up; null without a login.</param>
     /// <param name="cancellation">Ends the wait.</param>
+    /// <param name="turn">The first turn of its workflow; null for none.</param>
     /// <exception cref="BadRequestException">The commit is malformed, or exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
-    public async Task<CommitResponse> CommitAsync(CommitRequest commit, ulong logId, string? user, CancellationToken cancellation)
+    public async Task<CommitResponse> CommitAsync(
+        CommitRequest commit, ulong logId, string? user, CancellationToken cancellation, RecordFirstTurn? turn = null)
     {
         checks.Check(commit);
+        if (commit.FirstTurn is not null)
+        {
+            commit = commit.Clone();
+            commit.FirstTurn = null;
+        }
+
         if (!commit.HasRequestId)
         {
-            return await ApplyAsync(commit, logId, cancellation);
+            return await ApplyAsync(commit, turn, logId, cancellation);
         }
 
         commit = RequestIds.WithId(commit, Convert.ToHexStringLower(StreamRequests.HashOf(topic: "", user ?? "", commit.RequestId)));
         var response = commit.Equals(new() { RequestId = commit.RequestId })
             ? await LookUpAsync(commit.RequestId, cancellation)
-            : await ApplyAsync(commit, logId, cancellation);
+            : await ApplyAsync(commit, turn, logId, cancellation);
         response.SagaIds.Add(commit.Start.Select(start => start.Id));
         response.WorkflowIds.Add(commit.StartWorkflows.Select(start => start.Id));
         return response;
     }
 
-    private async Task<CommitResponse> ApplyAsync(CommitRequest commit, ulong logId, CancellationToken cancellation)
+    private async Task<CommitResponse> ApplyAsync(CommitRequest commit, RecordFirstTurn? turn, ulong logId, CancellationToken cancellation)
     {
-        var answer = await SubmitAsync(CommitChecks.Complete(commit, logId, Traces.Current), cancellation);
+        var complete = CommitChecks.Complete(commit, logId, Traces.Current);
+
+        // The turn has seen the start as it was sent, without a trace or an ID that this node has given it.
+        var turnFits = turn is not null && formats.IsLatestInUse && complete is { StartWorkflows: [var start], Start: [] }
+            && start.Id == turn.Id && start.Equals(commit.StartWorkflows[0]);
+        var answer = await SubmitAsync(complete, turnFits ? turn : null, cancellation);
         if (answer.Failure?.Condition != RememberRequest.Condition)
         {
             return ResponseOf(commit, answer.EnsureSuccess());
@@ -61,7 +76,7 @@ internal sealed class CommitService(
 
         var repeat = commit.Acknowledge is null
             ? new() { Revision = answer.Revision }
-            : await ApplyAsync(new() { Acknowledge = commit.Acknowledge }, logId, cancellation);
+            : await ApplyAsync(new() { Acknowledge = commit.Acknowledge }, turn: null, logId, cancellation);
         repeat.IsRepeat = true;
         repeat.Batches.Add(commit.Publish.Select(batch => new PublishResponse { Duplicates = batch.Events.Count }));
         repeat.Forgotten.Add(commit.Forget.Select(_ => new Forgotten()));
@@ -75,23 +90,34 @@ internal sealed class CommitService(
         return new() { Revision = read.Revision, IsRepeat = ((RequestStatus)read.Result!).IsKnown };
     }
 
-    private async Task<Answer> SubmitAsync(CommitRequest commit, CancellationToken cancellation)
+    private async Task<Answer> SubmitAsync(CommitRequest commit, RecordFirstTurn? turn, CancellationToken cancellation)
     {
         var operations = OperationsOf(commit);
+        List<Operation> further = [];
         if (commit.Acknowledge is { NextTicket: not 0 } held)
         {
             var holdMs = (long)events.RedeliverAfter.TotalMilliseconds;
-            var next = ReceiveNext.Of(held.Topic, held.Group, held.Member, held.NextTicket, holdMs);
-
-            // A heap without room for more unsettled events must still take the acknowledgement.
-            var answer = await ExecuteAsync(commit, [.. operations, TopicChangeTranslation.OperationOf(next)], cancellation);
-            if (answer.Failure?.Code is not (Failure.Types.Code.NoSpace or Failure.Types.Code.TooLarge))
-            {
-                return answer;
-            }
+            further.Add(TopicChangeTranslation.OperationOf(ReceiveNext.Of(held.Topic, held.Group, held.Member, held.NextTicket, holdMs)));
         }
 
-        return await ExecuteAsync(commit, operations, cancellation);
+        if (turn is not null)
+        {
+            further.Add(WorkflowCommands.ToWire(turn));
+        }
+
+        // A commit that fits must be taken without these, such as by a heap without room for more unsettled events.
+        var answer = await ExecuteAsync(commit, [.. operations, .. further], cancellation);
+        if (further.Count > 0 && answer.Failure?.Code is Failure.Types.Code.NoSpace or Failure.Types.Code.TooLarge)
+        {
+            return await ExecuteAsync(commit, operations, cancellation);
+        }
+
+        if (turn is not null && answer.Failure is null)
+        {
+            answer.Results.RemoveAt(answer.Results.Count - 1);
+        }
+
+        return answer;
     }
 
     private static Operation OperationOf(SagaStart wire)

@@ -29,7 +29,8 @@ internal sealed class CommitsFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    private static CommitApi CommitsOf(Replica replica) => new(ServiceOf(replica), replica.Settings.Requests);
+    private static CommitApi CommitsOf(Replica replica) =>
+        new(ServiceOf(replica), new(replica.WorkflowService, replica.Gate), replica.Settings.Requests);
 
     private static CommitChecks ChecksOf(Replica replica) => new(replica.Settings.Requests, replica.WorkflowService);
 

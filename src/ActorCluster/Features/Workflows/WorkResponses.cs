@@ -113,7 +113,7 @@ internal sealed class WorkResponses(WorkflowService service)
 
     private WorkflowFailure? RefusalOf(CompleteWork response) => response.Refusal ?? CheckPayloads(response.Events);
 
-    private WorkflowFailure? CheckPayloads(IReadOnlyList<WorkflowEvent> events)
+    public WorkflowFailure? CheckPayloads(IReadOnlyList<WorkflowEvent> events)
     {
         for (var i = 0; i < events.Count; i++)
         {

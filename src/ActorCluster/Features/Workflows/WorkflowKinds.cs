@@ -30,6 +30,7 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.StartAnew, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.ShortDecisions, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.TurnWithCommit, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.FirstTurn, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -59,7 +60,7 @@ internal sealed class WorkflowKinds : IOperationSet
         RaiseWorkflowEvent => Data,
         TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
         RetryParkedWork or ResolveWork or ChangeLimit or DismissFailure => SteersWork,
-        StageWork or CompleteWork => ContinuesWork,
+        StageWork or CompleteWork or RecordFirstTurn => ContinuesWork,
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         ConnectWithLimits connect => CostOf(new ConnectWorker(connect.Worker)),
         ConnectWithBreakers connect => CostOf(connect.Connect),

@@ -21,6 +21,9 @@ internal sealed class BlockingThreads : TaskScheduler
 
     private static readonly TaskFactory Tasks = new(default, TaskCreationOptions.DenyChildAttach, default, new BlockingThreads());
 
+    [ThreadStatic]
+    private static Worker? _ofThread;
+
     public static Task RunAsync(Action work) => Tasks.StartNew(work);
 
     public static Task<T> RunAsync<T>(Func<T> work) => Tasks.StartNew(work);
@@ -44,6 +47,12 @@ internal sealed class BlockingThreads : TaskScheduler
     /// <summary>As on the thread pool, an exception of the work ends the process.</summary>
     public static void Start(Action work)
     {
+        if (_ofThread is { TakesNext: true, Next: null } own)
+        {
+            own.Next = work;
+            return;
+        }
+
         Worker? idle = null;
         lock (Gate)
         {
@@ -55,6 +64,32 @@ internal sealed class BlockingThreads : TaskScheduler
         }
 
         (idle ?? new Worker()).Give(work);
+    }
+
+    /// <summary>
+    /// Calls <paramref name="last"/>. The first work that it starts runs on this thread when the present work has ended, which saves the
+    /// waking of another. So the present work must call <see cref="PassOn"/> before it waits for anything.
+    /// </summary>
+    public static void RunLast<T>(T state, Action<T> last)
+    {
+        _ofThread?.TakesNext = true;
+        try
+        {
+            last(state);
+        }
+        finally
+        {
+            _ofThread?.TakesNext = false;
+        }
+    }
+
+    /// <summary>Gives the work that <see cref="RunLast"/> has left for this thread to another.</summary>
+    public static void PassOn()
+    {
+        if (_ofThread?.TakeNext() is { } next)
+        {
+            Start(next);
+        }
     }
 
     /// <summary>Named as a dispatcher's <c>executor</c> in the configuration.</summary>
@@ -82,6 +117,18 @@ internal sealed class BlockingThreads : TaskScheduler
 
         public Worker() => new Thread(Run) { IsBackground = true, Name = "blocking work" }.UnsafeStart();
 
+        /// <summary>Only its own thread uses this and <see cref="Next"/>.</summary>
+        public bool TakesNext { get; set; }
+
+        public Action? Next { get; set; }
+
+        public Action? TakeNext()
+        {
+            var next = Next;
+            Next = null;
+            return next;
+        }
+
         public void Give(Action work)
         {
             _work = work;
@@ -90,26 +137,32 @@ internal sealed class BlockingThreads : TaskScheduler
 
         private void Run()
         {
+            _ofThread = this;
             var empty = ExecutionContext.Capture()!;
-            while (RunNext() || !TryRetire())
+            bool hasRun;
+            do
             {
-                ExecutionContext.Restore(empty);
+                hasRun = RunNext(empty);
             }
+            while (hasRun || !TryRetire());
 
             _signal.Dispose();
         }
 
         /// <returns>False if no work came in time.</returns>
-        private bool RunNext()
+        private bool RunNext(ExecutionContext empty)
         {
             if (!_signal.WaitOne(IdleTimeout))
             {
                 return false;
             }
 
-            var work = _work!;
-            _work = null;
-            work();
+            for (var work = Interlocked.Exchange(ref _work, null); work is not null; work = TakeNext())
+            {
+                work();
+                ExecutionContext.Restore(empty);
+            }
+
             lock (Gate)
             {
                 Idle.Add(this);

@@ -23,8 +23,6 @@ public record Order(string Id, string Item, uint Total, string Status)
     public Order Apply(OrderCanceled canceled) => this with { Status = "canceled" };
 
     // A decision turns the current state into new events. Only decisions change an order, in a request, a handler or a workflow.
-    public static IOrderEvent[] Place(Order? order, OrderPlaced placed) => order is null ? [placed] : [];
-
     public static IOrderEvent[] Cancel(Order? order) => order?.Status == "placed" ? [new OrderCanceled()] : [];
 
     public static IOrderEvent[] Settle(Order? order, bool isCharged) =>

@@ -1,16 +1,23 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Workflows;
 using Microsoft.EntityFrameworkCore;
 
 public class OrderService(IActorCluster cluster, IAggregateStore<Order> orders, OrderDb db, DbProjections<OrderDb> tables)
 {
-    /// <summary>A repeated request changes nothing. False if another order has this ID.</summary>
-    public async Task<bool> PlaceAsync(string id, OrderPlaced placed)
+    /// <summary>Stores an order and starts its payment in one commit, once. False if another order has this ID.</summary>
+    public Task<bool> PlaceAsync(string id, OrderPlaced placed) => cluster.CommitAsync(async commit =>
     {
-        var stored = await orders.ExpectingNew().UpdateAsync(id, order => Order.Place(order, placed));
-        return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
-    }
+        if (await commit.TryCreateAsync<Order>(id, placed))
+        {
+            commit.Workflow<Payment>().Start(new Bill(id, placed.Total), id: Payment.IdFor(id));
+            return true;
+        }
+
+        var earlier = await commit.LoadAsync<Order>(id);
+        return earlier?.Item == placed.Item && earlier.Total == placed.Total;
+    });
 
     /// <summary>Cancels an order and its payment in one commit, and refuses if the payment came first. Null for no such order.</summary>
     public Task<Order?> CancelAsync(string id) => cluster.CommitAsync(async commit =>

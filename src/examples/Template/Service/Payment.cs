@@ -1,20 +1,5 @@
-using ActorCluster.Client;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
-
-/// <summary>A handler can run twice, but its commit is applied exactly once.</summary>
-public class StartPayment : ITopicHandler<OrderPlaced>
-{
-    public async Task HandleAsync(TopicEvent<OrderPlaced> placed, CancellationToken stop)
-    {
-        // The order may be canceled by now, and a group that is renamed or sent back gets old orders too.
-        var order = await placed.Commit.LoadAsync<Order>(placed.Key);
-        if (order?.Status == "placed")
-        {
-            placed.Commit.Workflow<Payment>().Start(new Bill(placed.Key, order.Total), id: Payment.IdFor(placed.Key));
-        }
-    }
-}
 
 public record Bill(string OrderId, uint Total);
 

@@ -14,7 +14,6 @@ public static class Registration
         services.AddActorClusterService("orders",   // owns the names below, and reports how it does
             service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30));
         services.AddAggregate<Order>().AddRefusal<OrderRefusedException>(status: 409);
-        services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
         services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
             .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);
         if (isPostgres)

@@ -13,7 +13,7 @@ public sealed class OrderTests : IDisposable
     [Fact]
     public void A_paid_order_cannot_be_canceled() => Assert.Empty(Order.Cancel(new("1", "tea", 5, "paid")));
 
-    /// <summary>Each seed repeats other handlers, activities and requests, and loses other responses.</summary>
+    /// <summary>Each seed repeats other activities and requests, and loses other responses.</summary>
     [Fact]
     public Task An_order_is_charged_once_under_faults() => FaultMode.RunAsync(async faults =>
     {

@@ -8,9 +8,6 @@ internal enum ContinuedWork
 {
     All,
 
-    /// <summary>The table, and the payments that the instance held. Its handler still gets events, and cannot commit them.</summary>
-    Begun,
-
     /// <summary>The instance keeps the table's lock until its call to the database ends.</summary>
     None,
 }
@@ -43,12 +40,11 @@ internal sealed record InstanceFault(
             LeavesTransactionOpen = true,
         },
         new(
-            "without a permission", "is failing: its (worker|handler) .* lacks a permission",
+            "without a permission", "is failing: its worker .* lacks a permission",
             (shop, instance) => shop.Root.Auth.RevokePermissionAsync(instance.Name, Workflows.Key, Workflows.End),
             (shop, instance) => shop.Root.Auth.GrantPermissionAsync(instance.Name, Workflows))
         {
             AlertCause = "permission",
-            Continued = ContinuedWork.Begun,
             Detail = ShopDeployment.WorkflowPrefix,
         },
         new("cut off", Silent, Do(instance => instance.ClusterLink.LoseAll()), Do(instance => instance.ClusterLink.Mend())),

@@ -185,14 +185,10 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
 
     private async Task WhenContinuedAsync(ContinuedWork work, ShopInstance other, string[] held, Stopwatch clock)
     {
-        if (work != ContinuedWork.None)
+        if (work == ContinuedWork.All)
         {
             await TimeAsync("the other instance answers queries", clock, WhenPaidAsync(other, []));
             await TimeAsync("the held payments end", clock, WhenPaidAsync(other, held));
-        }
-
-        if (work == ContinuedWork.All)
-        {
             await TimeAsync("all orders are paid", clock, WhenPaidAsync(other, [.. _orders]));
         }
     }

@@ -57,8 +57,14 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
         await StartWebAsync();
     }
 
-    public Task PlaceEarlierAsync(string id) =>
-        faults.RetryAsync(() => Cluster.Streams.Of<Order>().UpdateAsync(id, order => Order.Place(order, new("tea", 5))));
+    /// <summary>As the template does before it has grown.</summary>
+    public Task PlaceEarlierAsync(string id) => faults.RetryAsync(() => Cluster.CommitAsync(async commit =>
+    {
+        if (await commit.TryCreateAsync<Order>(id, new OrderPlaced("tea", 5)))
+        {
+            commit.Workflow<Payment>().Start(new Bill(id, 5), id: Payment.IdFor(id));
+        }
+    }));
 
     public Task PlaceAsync(string id, string item = "tea", uint total = 5) => faults.RetryAsync(async () =>
         (await Http.PostAsJsonAsync($"/orders/{id}", new OrderPlaced(item, total))).EnsureSuccessStatusCode());
@@ -121,7 +127,6 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
         services.AddActorClusterService("orders").AddAggregate<Order>().AddSingleton<Bank>(Bank);
         if (!_isGrown)
         {
-            services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);
             services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
                 .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);
             return;

@@ -18,11 +18,9 @@ internal static class Scenarios
         await shop.PlaceEarlierAsync("2-paying");
         await shop.PlaceEarlierAsync("3-canceled");
         await shop.Clock.SettleAsync();
-        await shop.Cluster.Topics.PauseGroupAsync("orders", "payments");
-        await shop.PlaceEarlierAsync("4-waiting");
 
         await shop.GrowAsync(tea: 10);
-        await shop.Cluster.InSpace("default").Topics.ResumeGroupAsync("orders", "payments");
+        await shop.PlaceAsync("4-late");
         Assert.Equal("canceled", await shop.CancelAsync("3-canceled"));
         shop.Bank.SilentFor = [];
         await shop.PlaceAsync("1-paid");
@@ -36,7 +34,7 @@ internal static class Scenarios
         Assert.Contains("declined", await shop.Http.GetStringAsync("/orders/orders-b.2/changes"));
         Assert.Equal(
             [
-                "1-paid paid", "2-paying paid", "3-canceled canceled", "4-waiting paid",
+                "1-paid paid", "2-paying paid", "3-canceled canceled", "4-late paid",
                 "orders-a.1 paid", "orders-a.2 declined", "orders-b.1 paid", "orders-b.2 declined",
             ],
             StatusesOf(await shop.CheckBooksAsync(tea: 10, withoutStock: ["1-paid", "2-paying"])));

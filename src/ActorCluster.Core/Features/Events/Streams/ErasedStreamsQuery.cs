@@ -23,6 +23,11 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
         var lastOffset = log.Last;
         var hasFeed = !context.Earlier.OmitsErasureFeed;
         var lastTime = LastTimeIn(log);
+        if (MaxStreams == 0 && log.IsRecent(lastOffset))
+        {
+            return (PageIn(context.Store), null); // Each wait for a table asks this, and a frozen view would cost more than the answer.
+        }
+
         return (new DeferredResult(context.Store, rows => (PageIn(rows), null)) { IsBrief = true }, null);
 
         ErasedStreamsPage PageIn(IStoreReader rows) =>
@@ -50,7 +55,7 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
         var prefix = new StoreKey().Text(Topic).Span.ToArray();
         var from = FromHash is { } first ? new StoreKey().Text(Topic).Number(first).Span.ToArray() : prefix;
         List<(long KeyHash, long Version)> streams = [];
-        foreach (var row in rows.Rows(EventTables.ErasedVersions, from, StoreKey.PrefixEnd(prefix)))
+        foreach (var row in MaxStreams == 0 ? [] : rows.Rows(EventTables.ErasedVersions, from, StoreKey.PrefixEnd(prefix)))
         {
             var hash = new StoreKeyReader(row.Key.AsSpan(prefix.Length)).Number();
             if (streams.Count == MaxStreams)

@@ -45,7 +45,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         web.Strict("GET", "/v1/topics/{topic}/erasures", api => api.ListErasuresAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("listErasures", "Lists the hashes of erased keys", typeof(ErasuresReply))
             {
-                Query = ["from", After, new("max", typeof(int))],
+                Query = ["from", After, new("max", typeof(int)) { Description = "0 lists no key, and only tells the topic's end" }],
                 IsRead = true,
             });
     }
@@ -91,10 +91,10 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
     public async Task ListErasuresAsync(HttpContext context)
     {
         var from = context.Request.Query["from"].ToString();
-        var max = (int)Math.Clamp(context.QueryNumber("max") ?? MaxErasuresPerPage, 1, MaxErasuresPerPage);
+        var max = (int)Math.Clamp(context.QueryNumber("max") ?? MaxErasuresPerPage, 0, MaxErasuresPerPage);
         if (context.QueryNumber("after") is { } after)
         {
-            await ListNewErasuresAsync(context, new(context.Topic(), after, max));
+            await ListNewErasuresAsync(context, new(context.Topic(), after, Math.Max(1, max)));
             return;
         }
 

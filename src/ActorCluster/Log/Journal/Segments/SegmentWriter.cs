@@ -62,11 +62,14 @@ internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        BlockingThreads.PassOn();
         switch (message)
         {
             case WriteMessages write:
                 var unwritten = FailureOf(() => Append(log, write, Context.System));
-                ActorChain.Run(write, request => Respond(request, unwritten));
+
+                // If the flush commits entries, this thread goes on to apply them, unless another message waits.
+                BlockingThreads.RunLast(write, flushed => ActorChain.Run(flushed, request => Respond(request, unwritten)));
                 FlushMarkSoon();
                 break;
             case ReplayMessages replay:
@@ -103,6 +106,7 @@ internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
+        BlockingThreads.PassOn();
         FlushMark();
         log.Dispose();
     }

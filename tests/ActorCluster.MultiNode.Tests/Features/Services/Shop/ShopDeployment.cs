@@ -18,8 +18,7 @@ public sealed class ShopDeployment : IAsyncLifetime
 
     private const string Monitor = "prometheus";
 
-    internal static readonly string[] Permissions =
-        [WorkflowPrefix, "+topics/orders", "+groups/orders/payments", "actorcluster/projections/"];
+    internal static readonly string[] Permissions = [WorkflowPrefix, "+topics/orders", "actorcluster/projections/"];
 
     private static readonly string[] Names = ["a", "b"];
 
