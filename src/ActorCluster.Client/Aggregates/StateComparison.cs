@@ -26,6 +26,9 @@ internal sealed class StateComparison
     private readonly Queue<Pair> _waiting = [];
     private bool _isOfCopy;
 
+    /// <summary>The objects that the compared states have had in common.</summary>
+    public IReadOnlyCollection<object> Outside => _outside;
+
     /// <summary>The first difference between two states that were made in the same way; null if there is none.</summary>
     public ValueLoss? OfTwins(object one, object other) => Run(one, other, isOfCopy: false) is { } loss
         ? loss with { Reason = "it differs between two loads, or a getter changes it" }

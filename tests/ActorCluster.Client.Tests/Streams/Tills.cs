@@ -44,14 +44,29 @@ internal static class Tills
         public void Spoil() => Cash = -1_000_000;
     }
 
+    internal sealed class WithPrivateList : ITill
+    {
+        private readonly List<int> _amounts = [];
+
+        public int Cash => _amounts.Sum();
+
+        public void Apply(Rung rung)
+        {
+            AppliedEvents.Count();
+            _amounts.Add(rung.Amount);
+        }
+
+        public void Spoil() => _amounts.Clear();
+    }
+
     internal sealed class Uncopyable : ITill
     {
         [JsonIgnore]
-        public List<int> Amounts { get; } = [];
+        public Stack<int> Amounts { get; } = [];
 
         public int Cash => Amounts.Sum();
 
-        public void Apply(Rung rung) => Amounts.Add(rung.Amount);
+        public void Apply(Rung rung) => Amounts.Push(rung.Amount);
 
         public void Spoil() => Amounts.Clear();
     }

@@ -34,6 +34,8 @@ internal static class ImmutableValues
 
     private static readonly ConcurrentDictionary<Type, Shape?> s_shapes = new();
 
+    public static bool IsSimple(Type type) => type.IsPrimitive || type.IsEnum || s_simpleTypes.Contains(type);
+
     /// <returns>An estimate of the object's memory; null if a part of it could be changed.</returns>
     public static long? SizeOf(object root)
     {
@@ -111,8 +113,6 @@ internal static class ImmutableValues
         var isOnlyCopied = type.IsValueType && type.GetInterfaces().All(TypeFields.IsOfFramework) && !TypeFields.IsCollection(type);
         return TypeFields.All(type).All(field => (field.IsInitOnly || isOnlyCopied) && MayBeImmutable(field.FieldType, seen));
     }
-
-    private static bool IsSimple(Type type) => type.IsPrimitive || type.IsEnum || s_simpleTypes.Contains(type);
 
     private static bool IsCollection(Type type) => Lineage(type).Any(IsCollectionItself);
 

@@ -35,6 +35,15 @@ internal sealed class CopiedState<T>(Bytes json, ValueSerializer values) : KeptS
     public override T Make() => values.Read<T>(json) ?? throw new JsonException("it is null");
 }
 
+/// <summary>An object that no caller has, for a state that JSON cannot show. <see cref="StateCopies"/> has verified it.</summary>
+internal sealed class ClonedState<T>(T original, IReadOnlySet<object> outside) : KeptState<T>
+    where T : class
+{
+    public override long Bytes { get; } = ObjectSizes.Estimate(original);
+
+    public override T Make() => new FieldCopier(outside).Copy(original);
+}
+
 /// <summary>An earlier state and the events after it, for a state that cannot be shared, and is not copied yet or cannot be.</summary>
 internal sealed class ReplayedState<T> : KeptState<T>
     where T : class
@@ -65,9 +74,12 @@ internal sealed class ReplayedState<T> : KeptState<T>
 
     /// <summary>
     /// Whether the events are few, and smaller than the copy before them. Applying them then costs less than proving a new copy, which
-    /// takes three more reads of the JSON and three comparisons.
+    /// takes several copies and comparisons.
     /// </summary>
-    public bool IsCloseToCopy => _start is CopiedState<T> && _events.Count < MaxEventsAfterCopy && Bytes < 2 * _start.Bytes;
+    public bool IsCloseToCopy =>
+        (_start is CopiedState<T> || IsAfterClone) && _events.Count < MaxEventsAfterCopy && Bytes < 2 * _start.Bytes;
+
+    public bool IsAfterClone => _start is ClonedState<T>;
 
     public static long SizeOf(Event each) => each.RawData.Span.Length + BytesBesideData
         + each.Headers.Sum(header => BytesBesideHeader + (sizeof(char) * (header.Key.Length + header.Value.Length)));

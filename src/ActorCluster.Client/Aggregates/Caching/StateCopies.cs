@@ -29,6 +29,30 @@ internal static class StateCopies
         }
     }
 
+    /// <summary>Copies a state field by field, if that copy is provably the same.</summary>
+    /// <param name="state">Only its fields are read.</param>
+    /// <param name="twin">The same state, folded separately.</param>
+    /// <param name="problem">Why the result is null.</param>
+    public static ClonedState<T>? TryClone<T>(T state, T twin, out string problem)
+        where T : class
+    {
+        try
+        {
+            var comparison = new StateComparison();
+            var loss = comparison.OfTwins(state, twin);
+            var cloned = new ClonedState<T>(twin, comparison.Outside.ToHashSet(ReferenceEqualityComparer.Instance));
+            loss ??= comparison.OfCopy(state, cloned.Make());
+            problem = loss is null ? "" : $"${loss.Path}: {loss.Reason}";
+            return loss is null ? cloned : null;
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // Filling a collection runs the application's comparers.
+            problem = cause.Message;
+            return null;
+        }
+    }
+
     private static ValueLoss? Compare<T>(StateComparison comparison, T state, CopiedState<T> copied)
         where T : class
     {

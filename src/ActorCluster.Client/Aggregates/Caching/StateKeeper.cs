@@ -60,9 +60,14 @@ internal sealed class StateKeeper<T>(ClusterCalls calls, KeptState<T> start)
     {
         if (replayed.IsCopyDue && !replayed.IsCloseToCopy)
         {
-            if (StateCopies.TryWrite(calls.Values, state, twin: replayed.Make(), out var problem) is { } copied)
+            if (!replayed.IsAfterClone && StateCopies.TryWrite(calls.Values, state, twin: replayed.Make(), out _) is { } copied)
             {
                 return copied;
+            }
+
+            if (StateCopies.TryClone(state, twin: replayed.Make()!, out var problem) is { } cloned)
+            {
+                return cloned;
             }
 
             calls.State.Get<AggregateWarnings>().NoCopy(typeof(T), problem);

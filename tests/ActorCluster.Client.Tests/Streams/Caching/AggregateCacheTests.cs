@@ -28,14 +28,24 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
     }
 
     [Fact]
+    public async Task A_warm_command_on_a_state_with_a_private_list_applies_only_recent_events()
+    {
+        var work = await CountWorkAsync<WithPrivateList>(length: 2_000);
+
+        Assert.Equal("Commit", work.Requests);
+        Assert.InRange(work.Applied, 1, 5);
+    }
+
+    [Fact]
     public async Task No_caller_sees_what_another_has_done_to_its_object()
     {
         await SpoilEverythingAsync<Copyable>();
         await SpoilEverythingAsync<Uncopyable>();
         await SpoilEverythingAsync<WithList>();
+        await SpoilEverythingAsync<WithPrivateList>();
 
-        Assert.Contains("$.Amounts", Assert.Single(Fixture.Warnings, line => line.Contains(typeof(Uncopyable).ToString())));
-        Assert.DoesNotContain(Fixture.Warnings, line => line.Contains(typeof(Copyable).ToString()) || line.Contains(nameof(WithList)));
+        Assert.Contains("it holds a Stack", Assert.Single(Fixture.Warnings, line => line.Contains(typeof(Uncopyable).ToString())));
+        Assert.DoesNotContain(Fixture.Warnings, line => line.Contains(typeof(Copyable).ToString()) || line.Contains("Tills+With"));
     }
 
     [Fact]
