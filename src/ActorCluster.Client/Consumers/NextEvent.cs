@@ -6,9 +6,9 @@ namespace ActorCluster.Client.Consumers;
 /// <summary>
 /// The event that a handler's commit brings. It starts at once in that handler's slot, so it sees the commit, and never waits here.
 /// </summary>
-/// <param name="concurrency">The consumer's number of slots.</param>
+/// <param name="slots">The consumer's running handlers.</param>
 /// <param name="hasEnded">Whether the consumer stops, or must join again.</param>
-internal sealed class NextEvent(int concurrency, Func<bool> hasEnded)
+internal sealed class NextEvent(HandlerSlots slots, Func<bool> hasEnded)
 {
     private readonly long _ticket = Random.Shared.NextInt64(1, long.MaxValue);
 
@@ -16,7 +16,7 @@ internal sealed class NextEvent(int concurrency, Func<bool> hasEnded)
     public long Ticket => hasEnded() ? 0 : _ticket;
 
     /// <summary>Whether even an empty commit is worth sending. Concurrent handlers do better by sharing one acknowledgement.</summary>
-    public bool IsWorthEmptyCommit => Ticket != 0 && concurrency == 1;
+    public bool IsWorthEmptyCommit => Ticket != 0 && slots.Count == 1;
 
     public ReceiveResponse? Response { get; set; }
 

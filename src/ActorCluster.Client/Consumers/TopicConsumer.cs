@@ -298,7 +298,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, HostCluster c
     /// <returns>The event that the handler's commit has brought. A decorator must see each event, so it gets none that way.</returns>
     private async Task<ReceivedEvent?> HandleAsync(ReceivedEvent received, Task earlier, CancellationToken ended)
     {
-        var next = _topics is TopicsClient ? new NextEvent(definition.Options.Concurrency, HasEnded) : null;
+        var next = _topics is TopicsClient ? new NextEvent(Slots, HasEnded) : null;
         await DispatchAsync(received, earlier, next).ConfigureAwait(false);
         try
         {
