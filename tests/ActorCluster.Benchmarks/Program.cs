@@ -49,6 +49,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     SagasCommand.Create(),
     WorkflowsCommand.Create(),
     GrowthCommand.Create(),
+    ActorCluster.Benchmarks.Features.FeaturesCommand.Create(),
     ActorCluster.Benchmarks.AkkaPlugins.PluginsCommand.Create(),
 };
 AddSeeded(commands);

@@ -45,6 +45,9 @@ public static class ForeignProgram
         "cc" => WhyMissing(name, "gcc") ?? WhyMissing("/usr/include/errno.h", "libc6-dev"),
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
+        "go" => WhyMissing(name, "golang-go")
+            ?? WhyMissing("/usr/share/gocode/src/go.etcd.io/etcd/go.mod", "golang-etcd-server-dev"),
+        "nats-server" => WhyMissing(name, name),
         "etcd3" or "kafkajs" or "oidc-provider" => WhyModuleIsMissing(name),
         "bash" or "kcat" or "openssl" or "pgbouncer" => WhyMissing(name, name),
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
