@@ -19,6 +19,7 @@ using ActorCluster.Workflows.Steps;
 using ActorCluster.Workflows.Tasks;
 using ActorCluster.Workflows.Transport;
 using ActorCluster.Workflows.Values;
+using ActorCluster.Workflows.Waits;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -72,6 +73,8 @@ public static class WorkflowServices
         services.TryAddSingleton<FailureLog>();
         services.TryAddSingleton<ResponseReview>();
         services.TryAddSingleton<HeldWork>();
+        services.TryAddSingleton<StreamLooks>();
+        services.TryAddScoped<ConstructedActivities>();
         services.TryAddSingleton<WorkerConnection>();
         services.TryAddSingleton<WorkReporter>();
         if (ShutdownSequence.TryAdd<OwnWorker>(services))
@@ -191,6 +194,7 @@ public static class WorkflowServices
             Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
             Connection = connection,
             Review = services.GetRequiredService<ResponseReview>(),
+            Looks = services.GetRequiredService<StreamLooks>(),
         });
     }
 

@@ -147,6 +147,6 @@ public sealed class LostWorkTests : ServiceDeployments
         await Client.RaiseEventAsync("a", "checked", true);
         await EndAsync();
 
-        Assert.Equal(warns, Log.Lines.Any(line => line.Contains("without ever waiting for its signal 'Approved'")));
+        Assert.Equal(warns, Log.Lines.Any(line => line.Contains("without taking its signal 'Approved'")));
     }
 }

@@ -148,13 +148,13 @@ public sealed class MeaningTests : ServiceDeployments
         var outcome = "approved";
         try
         {
-            await (timeout switch
+            _ = timeout switch
             {
-                "infinite" => context.WaitForExternalEvent(Approved, Timeout.InfiniteTimeSpan),
-                "infinite by name" => context.WaitForExternalEvent<bool>(Approved.Name, Timeout.InfiniteTimeSpan),
-                "longest" => context.WaitForExternalEvent(Approved, TimeSpan.MaxValue),
-                _ => context.WaitForExternalEvent(Approved, TimeSpan.FromDays(1)),
-            });
+                "infinite" => await context.WaitForExternalEvent(Approved, Timeout.InfiniteTimeSpan),
+                "infinite by name" => await context.WaitForExternalEvent<bool>(Approved.Name, Timeout.InfiniteTimeSpan),
+                "longest" => await context.WaitForExternalEvent(Approved, TimeSpan.MaxValue),
+                _ => await context.WaitForExternalEvent(Approved, TimeSpan.FromDays(1)),
+            };
         }
         catch (OperationCanceledException)
         {

@@ -144,6 +144,8 @@ public sealed class SameAsSdkTests
         {
             var tags = action.ScheduleTask?.Tags ?? action.CreateSubOrchestration?.Tags;
             removed.AddRange(ScopeTags.Where(tag => tags?.Remove(tag) == true));
+            var ofEnd = action.CompleteOrchestration?.Tags;
+            ofEnd?.Keys.Where(tag => tag.StartsWith("actorcluster.dropped:")).ToList().ForEach(tag => ofEnd.Remove(tag));
         }
 
         DropStackTraces(response);

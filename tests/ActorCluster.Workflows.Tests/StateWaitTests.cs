@@ -5,21 +5,16 @@ using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
-using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
-public sealed class StateWaitTests : ServiceDeployments
+public sealed class StateWaitTests : WaitDeployments
 {
-    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-
-    private int _looks;
-
     [Theory]
     [InlineData(BeginsWith.Defaults0)]
     [InlineData(BeginsWith.Today)]
-    public async Task A_wait_returns_what_it_selects_and_no_replay_looks_again(BeginsWith defaults)
+    public async Task A_wait_returns_what_it_selects_and_no_replayLooks_again(BeginsWith defaults)
     {
         await DeployAsync(AwaitAndReportAsync, defaults);
         await StartAsync();
@@ -35,10 +30,10 @@ public sealed class StateWaitTests : ServiceDeployments
         await Client.RaiseEventAsync("a", "go");
 
         Assert.Equal(12, (await EndAsync()).ReadOutputAs<int>());
-        Assert.Equal(4, _looks);
+        Assert.Equal(4, Looks);
         var history = await Cluster.ExportWorkflowHistoryAsync("a");
         Assert.Equal(1, await WorkflowReplay.VerifyAsync(history, tasks => tasks.AddOrchestratorFunc("flow", AwaitAndReportAsync)));
-        Assert.Equal(4, _looks);
+        Assert.Equal(4, Looks);
 
         async Task<int> AwaitAndReportAsync(TaskOrchestrationContext context)
         {
@@ -69,21 +64,21 @@ public sealed class StateWaitTests : ServiceDeployments
     }
 
     [Fact]
-    public async Task A_long_timeout_takes_one_step_and_two_looks_and_never_ends_early()
+    public async Task A_long_timeout_takes_one_step_and_twoLooks_and_never_ends_early()
     {
         await DeployAsync(context => context.WaitUntilAsync<Shelf>("tea", HasTen, 400 * Day));
         await StartAsync();
 
         await Clock.AdvanceAsync(399 * Day);
-        Assert.Equal((1, 3), (_looks, (await InfoAsync()).HistoryEvents));
+        Assert.Equal((1, 3), (Looks, (await InfoAsync()).HistoryEvents));
         await Clock.AdvanceAsync(2 * Day);
 
         Assert.False((await EndAsync()).ReadOutputAs<bool>());
-        Assert.Equal(2, _looks);
+        Assert.Equal(2, Looks);
     }
 
     [Fact]
-    public async Task A_timeout_that_has_passed_looks_once_and_an_endless_one_waits()
+    public async Task A_timeout_that_has_passedLooks_once_and_an_endless_one_waits()
     {
         await DeployAsync(async context => new[]
         {
@@ -101,7 +96,7 @@ public sealed class StateWaitTests : ServiceDeployments
         await FillAsync(1);
 
         Assert.Equal("[false,false,false,true,true,true]", (await EndAsync()).SerializedOutput);
-        Assert.Equal(3, _looks);
+        Assert.Equal(3, Looks);
     }
 
     [Fact]
@@ -128,7 +123,7 @@ public sealed class StateWaitTests : ServiceDeployments
 
         await FillAsync(10);
 
-        Assert.Equal((10, 2), ((await EndAsync()).ReadOutputAs<int>(), _looks));
+        Assert.Equal((10, 2), ((await EndAsync()).ReadOutputAs<int>(), Looks));
     }
 
     [Theory]
@@ -354,27 +349,10 @@ public sealed class StateWaitTests : ServiceDeployments
         Assert.Contains("actorcluster.wait:shelves", await ProblemAsync(WaitProblem.Mismatch));
     }
 
-    private bool HasTen(Shelf? shelf)
-    {
-        Interlocked.Increment(ref _looks);
-        return shelf?.Left >= 10;
-    }
-
     private async Task AwaitAndStepAsync(TaskOrchestrationContext context)
     {
         await context.WaitUntilAsync<Shelf>("tea", HasTen);
         await context.CallActivityAsync("step", "full");
-    }
-
-    private Task<IHost> DeployAsync<T>(Func<TaskOrchestrationContext, Task<T>> code, BeginsWith defaults = BeginsWith.Today) =>
-        DeployServiceAsync(tasks => tasks.AddOrchestratorFunc("flow", code), defaults);
-
-    /// <summary>Changes a shelf while no turn runs, and lets the waits look at it.</summary>
-    private async Task FillAsync(int units, string key = "tea")
-    {
-        await Clock.SettleAsync();
-        await Cluster.Streams.Of<Shelf>().UpdateAsync(key, _ => [new Filled(units)]);
-        await Clock.SettleAsync();
     }
 
     private record Offer(int Price);

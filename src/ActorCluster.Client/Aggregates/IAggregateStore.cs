@@ -58,11 +58,7 @@ public interface IAggregateStore<T>
     /// Gives the aggregate as it is now, and then after each further event, until the loop ends. It continues at another node after a lost
     /// connection, and misses no event. An erasure shows with the next event.
     /// </summary>
-    /// <example>
-    /// <code>
-    /// var paid = await orders.WatchAsync("17", stop).FirstAsync(order => order.State?.Status == "paid", stop);
-    /// </code>
-    /// </example>
+    /// <seealso cref="AggregateStoreExtensions.WaitUntilAsync"/>
     IAsyncEnumerable<LoadedStream<T?>> WatchAsync(string key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}");
 

@@ -73,6 +73,7 @@ public static class ActorClusterScheduleServices
             if (definition.Cron?.Trim() is { Length: > 0 } cron)
             {
                 CronText.Parse(cron, shown: cron);
+                return CronText.AmbiguityOf(cron);
             }
 
             return null;

@@ -122,7 +122,7 @@ internal static class ScopedInstance
         return service.GetGenericTypeDefinition() == typeof(IAggregateStore<>) ? $"{name} with AddAggregate<{arguments}>()" : name;
     }
 
-    private static async ValueTask DisposeAsync(object instance)
+    public static async ValueTask DisposeAsync(object instance)
     {
         if (instance is IAsyncDisposable asynchronous)
         {

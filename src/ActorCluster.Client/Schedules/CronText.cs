@@ -9,6 +9,18 @@ internal static class CronText
 
     public static string[] FieldsOf(string text) => text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>
+    /// Six fields with a question mark for a day are Quartz's form, in which 1 is Sunday. Here it is Monday. A number after <c>#</c> or
+    /// <c>/</c> is no weekday.
+    /// </summary>
+    /// <param name="text">A valid expression.</param>
+    /// <returns>Null if it has only one meaning.</returns>
+    public static string? AmbiguityOf(string text) =>
+        FieldsOf(text) is [_, _, _, "?", _, var weekdays] && weekdays.Split(',').Any(each => each.Split('#', '/')[0].Any(char.IsAsciiDigit))
+            ? $"the cron expression '{text}' is ambiguous: Quartz counts the weekdays from Sunday as 1, and cron from Sunday as 0. "
+                + "Name the days, as in MON-FRI"
+            : null;
+
     /// <param name="text">The expression.</param>
     /// <param name="shown">Stands for it in a message.</param>
     /// <exception cref="FormatException">The expression is invalid.</exception>

@@ -40,6 +40,15 @@ internal static class WorkerProtocol
     public const string DueLooks = "actorcluster-due-looks";
 
     /// <summary>
+    /// A property beside <see cref="DueLooks"/>, by the numbers of the waits that have tickets. "7:3 8:3 9:2" asks to test the states after
+    /// version 3 for the wait itself, whose ticket is 7, and offers two waits of other turns for the same stream.
+    /// </summary>
+    public const string SeenVersions = "actorcluster-seen-versions";
+
+    /// <summary>A tag of a step that a refusal fails, and then a property of its failure: its base classes, between spaces.</summary>
+    public const string BaseClasses = "actorcluster.base-classes";
+
+    /// <summary>
     /// The name of an action that reports a look, under the number of its wait. The tag <c>actorcluster.seen-version</c> has the stream's
     /// version. The input is the wait's result, or none if the condition is not met.
     /// </summary>

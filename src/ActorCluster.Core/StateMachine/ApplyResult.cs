@@ -11,5 +11,8 @@ internal sealed record ApplyResult(IReadOnlyList<OperationResult> Results, Rejec
 /// <param name="Sagas">The IDs of sagas that were started or advanced.</param>
 internal sealed record Changes(IReadOnlyList<Events.TopicInfo> Topics, IReadOnlyList<string> Sagas)
 {
+    /// <inheritdoc cref="Events.EventStore.AdvancedKeys"/>
+    public IReadOnlyList<string?> StreamKeys { get; init; } = [];
+
     public static readonly Changes None = new([], []);
 }

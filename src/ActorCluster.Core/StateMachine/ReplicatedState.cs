@@ -353,6 +353,12 @@ internal sealed partial class ReplicatedState
 
         var touched = _sagas.Seal(NowUnixMs, Applied.Index);
         var changes = topics is null && touched is null ? Changes.None : new Changes(LastOfEach(topics ?? []), touched ?? []);
+        if (_events.AdvancedKeys.Count > 0)
+        {
+            changes = changes with { StreamKeys = [.. _events.AdvancedKeys] };
+            _events.AdvancedKeys.Clear();
+        }
+
         return new ApplyResult(results, null, changes);
     }
 

@@ -21,6 +21,9 @@ internal sealed class TimerQueue(IStore store, Table table)
 
     public void Remove(long dueUnixMs, ReadOnlySpan<byte> id) => store.Delete(table, _key.Clear().Number(dueUnixMs).Raw(id));
 
+    /// <summary>A timer's value; null if there is no such timer.</summary>
+    public byte[]? Find(long dueUnixMs, ReadOnlySpan<byte> id) => store.Get(table, _key.Clear().Number(dueUnixMs).Raw(id));
+
     /// <summary>The timers from a position on.</summary>
     public IEnumerable<StoredTimer> From(long dueUnixMs, byte[] id) =>
         store.Rows(table, _key.Clear().Number(dueUnixMs).Raw(id).Span.ToArray(), [])

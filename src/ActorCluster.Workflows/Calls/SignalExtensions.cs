@@ -10,32 +10,32 @@ namespace ActorCluster.Workflows;
 public static class SignalExtensions
 {
     /// <summary>Waits for the signal, and returns its value. One that has arrived earlier counts.</summary>
-    public static Task<T> WaitForExternalEvent<T>(
+    public static SignalWait<T> WaitForExternalEvent<T>(
         this TaskOrchestrationContext context, WorkflowSignal<T> signal, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.WaitForExternalEvent<T>(NameOf(signal), cancellation);
+        return new(context.WaitForExternalEvent<T>(NameOf(signal), cancellation));
     }
 
     /// <summary>Waits for the signal for a limited time, and returns its value.</summary>
     /// <exception cref="OperationCanceledException">The time is over.</exception>
-    public static Task<T> WaitForExternalEvent<T>(this TaskOrchestrationContext context, WorkflowSignal<T> signal, TimeSpan timeout)
+    public static SignalWait<T> WaitForExternalEvent<T>(this TaskOrchestrationContext context, WorkflowSignal<T> signal, TimeSpan timeout)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.WaitForExternalEvent<T>(NameOf(signal), timeout);
+        return new(context.WaitForExternalEvent<T>(NameOf(signal), timeout));
     }
 
     /// <summary>
-    /// Waits for the first of several signals, and takes only that one. Among signals that have arrived earlier, the first in the list
-    /// wins. Use this instead of <c>Task.WhenAny</c>, whose losing waits stay open, and take later signals that the code never sees.
+    /// Waits for the first of several signals, or of states from <c>WorkflowSignal.When</c>. It takes only that one, and closes the other
+    /// waits. A signal that has arrived earlier wins before any state, and among those, the first in the list.
     /// </summary>
     /// <exception cref="ArgumentException">There is no signal.</exception>
-    public static Task<FirstSignal> WaitForFirstSignalAsync(this TaskOrchestrationContext context, params WorkflowSignal[] signals) =>
+    public static SignalWait<FirstSignal> WaitForFirstSignalAsync(this TaskOrchestrationContext context, params WorkflowSignal[] signals) =>
         context.WaitForFirstSignalAsync(Timeout.InfiniteTimeSpan, signals);
 
     /// <summary>Waits for the first of several signals for a limited time. After a timeout, it takes none of them.</summary>
     /// <inheritdoc cref="WaitForFirstSignalAsync(TaskOrchestrationContext, WorkflowSignal[])" path="/exception"/>
-    public static Task<FirstSignal> WaitForFirstSignalAsync(
+    public static SignalWait<FirstSignal> WaitForFirstSignalAsync(
         this TaskOrchestrationContext context, TimeSpan timeout, params WorkflowSignal[] signals)
     {
         ArgumentNullException.ThrowIfNull(signals);
@@ -44,10 +44,10 @@ public static class SignalExtensions
             throw new ArgumentException("give at least one signal, and no null", nameof(signals));
         }
 
-        return new SignalChoice(context, [.. signals], Deadlines.After(context, timeout)).RunAsync();
+        return new(new SignalChoice(context, [.. signals], Deadlines.After(context, timeout)).RunAsync());
     }
 
-    /// <summary>Sends the signal to another instance. It is dropped if that instance is missing or has ended.</summary>
+    /// <summary>Sends the signal to another instance. If that is missing or has ended, the leader logs that it is dropped.</summary>
     public static void SendEvent<T>(this TaskOrchestrationContext context, string instanceId, WorkflowSignal<T> signal, T value)
     {
         ArgumentNullException.ThrowIfNull(context);

@@ -45,7 +45,7 @@ internal sealed class DecisionStep<TResult>(TaskOrchestrationContext context, st
         }
         catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)
         {
-            return DecisionAttempt.Thrown(DecisionRefusedException.Parse(failed.FailureDetails.ErrorMessage));
+            return DecisionAttempt.Thrown(DecisionRefusedException.Of(failed.FailureDetails));
         }
         catch (TaskFailedException failed)
         {

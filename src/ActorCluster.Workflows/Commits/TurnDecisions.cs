@@ -3,6 +3,7 @@ using ActorCluster.Client.Commits;
 using ActorCluster.Client.Commits.Decisions;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Publishing;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Workflows.Failures;
@@ -22,11 +23,12 @@ namespace ActorCluster.Workflows.Commits;
 /// the cluster    applies the commit if the streams are unchanged, and records the result or the conflict in the same entry
 /// orchestrator   gets the result; after a conflict, it calls the activity again
 /// </code>
-/// A look at the state that a step waits for is a decision that only loads. See <see cref="TurnWaits"/>.
+/// The turn's looks at awaited states run here too, with the same rules for exceptions. See <see cref="TurnWaits"/>.
 /// Dispose of it when the cluster has the turn, so that the next commit to the same streams can decide.
 /// </summary>
 internal sealed class TurnDecisions(
-    RunningTurn turn, P.OrchestratorResponse response, ResponseReview review, ClusterCalls calls, CancellationToken cancellation)
+    RunningTurn turn, P.OrchestratorResponse response, ResponseReview review, StreamLooks streams, ClusterCalls calls,
+    CancellationToken cancellation)
     : CommitRunner(calls, calls.Clock, cancellation)
 {
     /// <summary>The history has the result twice: with the commit, and as the step's outcome.</summary>
@@ -36,7 +38,7 @@ internal sealed class TurnDecisions(
     private static readonly TimeSpan MaxDecisionTime = TimeSpan.FromSeconds(30);
 
     private readonly List<(P.ScheduleTaskAction Action, DecisionInput Input)> _steps = [.. turn.Steps.In<DecisionInput>(response)];
-    private readonly List<(P.ScheduleTaskAction Action, StateWait Wait)> _looks = turn.Waits.AddLooks(response);
+    private readonly List<DueLook> _looks = turn.Waits.AddLooks(turn.Request, response);
     private readonly ClusterCalls _calls = calls;
     private readonly Refusals _refusals = new() { Declared = review.Refusals, AreRequired = !turn.Earlier.RefusesByAnyException };
     private Outcome[] _outcomes = [];
@@ -47,8 +49,8 @@ internal sealed class TurnDecisions(
     public (P.OrchestratorAction Action, string? Result)? OnlyCommit =>
         _isDecided && _outcomes is [{ IsCommit: true } only] && response.Actions is [var action] ? (action, only.Result) : null;
 
-    protected override string Name =>
-        $"step {_steps.Select(step => step.Action.Name).Concat(_looks.Select(look => look.Wait.Topic)).Min(StringComparer.Ordinal)}";
+    protected override string Name => "step "
+        + _steps.Select(step => step.Action.Name).Concat(_looks.Select(look => look.Wait.Condition.Topic)).Min(StringComparer.Ordinal);
 
     /// <summary>Puts the outcomes into the response.</summary>
     /// <param name="mayWait">Whether the turn may wait behind other commits to its streams.</param>
@@ -79,7 +81,7 @@ internal sealed class TurnDecisions(
     {
         EarlierDefaults.OfFlow = turn.Earlier.ForDecisions;
         var decisions = _steps.Select(step => DecideAsync(step.Action, step.Input));
-        _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(look => LookAsync(look.Action, look.Wait)))).ConfigureAwait(false);
+        _outcomes = await Task.WhenAll(decisions.Concat(_looks.Select(LookAsync))).ConfigureAwait(false);
         return Array.Find(_outcomes, outcome => outcome.Outdated is not null)?.Outdated ?? DecisionAttempt.Done;
     }
 
@@ -107,7 +109,7 @@ internal sealed class TurnDecisions(
         var (commit, result, attempt) = await FillAsync(step.Name, headers, decision.Decide).ConfigureAwait(false);
         if (attempt.Cause is not null)
         {
-            return OutcomeOfThrown(step.Name, attempt, refusal => CommitSteps.Write(step, new() { Refusal = refusal }, _calls));
+            return OutcomeOfThrown(step.Name, step, attempt, refusal => CommitSteps.Write(step, new() { Refusal = refusal }, _calls));
         }
 
         var problem = await CommitSteps.ProblemOfAsync(commit.Draft, _calls, Cancellation).ConfigureAwait(false);
@@ -126,18 +128,71 @@ internal sealed class TurnDecisions(
         return new(step.Name, () => CommitSteps.Write(step, CommitSteps.Failing(problem), _calls), outdated);
     }
 
-    private async Task<Outcome> LookAsync(P.ScheduleTaskAction action, StateWait wait)
+    private async Task<Outcome> LookAsync(DueLook due)
     {
-        var (_, look, attempt) = await FillAsync(wait.Name, headers: null, wait.LookAsync).ConfigureAwait(false);
-        if (attempt.Cause is not null)
+        var wait = due.Wait;
+        if (MistakeOf(due) is { } mistake)
         {
-            return OutcomeOfThrown(wait.Name, attempt, refusal => TurnWaits.ReportFailure(action, ErrorCodes.Refused, refusal));
+            return new(wait.Name, static () => { }, Bug: mistake);
         }
 
         string? result = null;
-        return look!.IsMet && TryWrite(look.Value, written => result = StateWait.ResultOf(written)) is { } problem
-            ? new(wait.Name, () => TurnWaits.ReportFailure(action, ErrorCodes.Invalid, problem))
-            : new(wait.Name, () => TurnWaits.Report(action, look.Version, result));
+        string? problem = null;
+        var own = new Look(wait.Condition, due.Seen is [var seen, ..] ? seen.Version : null, Select);
+        var others = new OtherLooks(streams.Held, due);
+        var pass = streams.Join(_calls, turn.Earlier.ForDecisions.Stored, [own, .. others.Looks]);
+        await RequireEndAsync(pass.Ended, () => !pass.IsInCondition, wait.Name).ConfigureAwait(false);
+        if (pass.Failure is MistakeException ofAggregate)
+        {
+            return new(wait.Name, static () => { }, Bug: ofAggregate);
+        }
+
+        RequireLoads(pass.Failure, own.Thrown);
+        others.Finish();
+        if (own.Thrown is { } thrown)
+        {
+            var attempt = DecisionAttempt.Thrown(thrown);
+            return OutcomeOfThrown(wait.Name, due.Action, attempt, refusal => due.ReportFailure(pass.Version, ErrorCodes.Refused, refusal));
+        }
+
+        if (own.IsMet)
+        {
+            streams.Held.Take(due.Ticket);
+        }
+        else
+        {
+            streams.Held.Offer(due, turn);
+        }
+
+        return problem is null
+            ? new(wait.Name, () => due.Report(pass.Version, result))
+            : new(wait.Name, () => due.ReportFailure(pass.Version, ErrorCodes.Invalid, problem));
+
+        void Select(object? state)
+        {
+            var selected = wait.Select(state);
+            turn.Values!.Check(turn, selected);
+            turn.Values.CheckState(turn, selected.Value);
+            problem = TryWrite(selected.Value, written => result = StateWait.ResultOf(written));
+        }
+    }
+
+    private MistakeException? MistakeOf(DueLook due)
+    {
+        try
+        {
+            due.Wait.Condition.CheckUse(_calls);
+            if (due.NewTicket is not null)
+            {
+                Deadlines.RequireKind(due.Wait.Deadline);
+            }
+
+            return null;
+        }
+        catch (MistakeException mistake)
+        {
+            return mistake;
+        }
     }
 
     /// <summary>Runs a step's function on a new commit. The attempt has the function's exception, if it has thrown one.</summary>
@@ -148,16 +203,16 @@ internal sealed class TurnDecisions(
         var transaction = commit.Transaction!;
         T? result = default;
         var filling = commit.FillInFunctionAsync(async filled => result = await function(filled).ConfigureAwait(false));
-        await RequireEndAsync(filling, transaction, step).ConfigureAwait(false);
+        await RequireEndAsync(filling, () => transaction.IsRunning, step).ConfigureAwait(false);
         var attempt = await transaction.OutcomeOfAsync(filling).ConfigureAwait(false);
         RequireLoads(transaction.Loads.Failure, attempt.Cause);
         return (commit, result, attempt);
     }
 
-    private Outcome OutcomeOfThrown(string step, DecisionAttempt attempt, Action<string> writeRefusal)
+    private Outcome OutcomeOfThrown(string step, P.ScheduleTaskAction action, DecisionAttempt attempt, Action<string> writeRefusal)
     {
         var thrown = attempt.Cause!;
-        var outcome = new Outcome(step, () => writeRefusal(DecisionRefusedException.TextOf(thrown)));
+        var outcome = new Outcome(step, () => writeRefusal(DecisionRefusedException.Write(thrown, action)));
         if (attempt.IsOutdated)
         {
             return outcome with { Outdated = attempt };
@@ -183,13 +238,13 @@ internal sealed class TurnDecisions(
     }
 
     /// <summary>A function that awaits its workflow's context never ends, because the turn waits for the function.</summary>
-    private async Task RequireEndAsync(Task filling, Transaction transaction, string step)
+    private async Task RequireEndAsync(Task filling, Func<bool> isLoading, string step)
     {
         do
         {
             await filling.WaitAsync(MaxDecisionTime, _calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while (!filling.IsCompleted && transaction.IsRunning);
+        while (!filling.IsCompleted && isLoading());
 
         if (!filling.IsCompleted)
         {

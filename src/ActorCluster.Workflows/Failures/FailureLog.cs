@@ -65,11 +65,17 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
         }
     }
 
-    public void SignalLost(RunningTurn turn, string signal)
+    public void SignalDropped(RunningTurn turn, string signal, int count) =>
+        LogSignalDropped(_log, turn.InstanceId, NameOf(turn), signal, count);
+
+    /// <param name="entityId">As <c>@name@key</c>.</param>
+    /// <param name="signal">The operation.</param>
+    /// <param name="cause">Its exception.</param>
+    public void SignalFailed(string entityId, string signal, string cause)
     {
-        if (CountIfDue("signal", NameOf(turn)) is not null)
+        if (CountIfDue("signal", entityId.Split('@').ElementAtOrDefault(1) ?? "") is { } count)
         {
-            LogSignalLost(_log, turn.InstanceId, NameOf(turn), signal);
+            LogSignalFailed(_log, signal, entityId, cause, count);
         }
     }
 
@@ -124,9 +130,15 @@ internal sealed partial class FailureLog(ILoggerFactory loggers, IServiceProvide
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Workflow instance {InstanceId} of {Workflow} has completed without ever waiting for its signal '{Signal}'. "
+        "Workflow instance {InstanceId} of {Workflow} has ended without taking its signal '{Signal}', which is dropped ({Count} of them). "
         + "If a deployment has renamed that signal, running instances still need its old name")]
-    private static partial void LogSignalLost(ILogger logger, string instanceId, string workflow, string signal);
+    private static partial void LogSignalDropped(ILogger logger, string instanceId, string workflow, string signal, int count);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The signal '{Signal}' for entity {EntityId} is dropped, because its operation has thrown {Cause} "
+        + "(signals since its last warning: {Count})")]
+    private static partial void LogSignalFailed(ILogger logger, string signal, string entityId, string cause, int count);
 
     private sealed class Repeats
     {

@@ -14,7 +14,8 @@ internal sealed class OrdinaryOutcomes
     public bool Include(Exception? thrown) => Types.Exists(type => type.IsInstanceOfType(thrown)) || thrown switch
     {
         TaskFailedException failed => Include(failed.FailureDetails),
-        DecisionRefusedException refused => Include(new TaskFailureDetails(refused.ErrorType, refused.Message, null, null, null)),
+        DecisionRefusedException refused =>
+            Types.Exists(refused.Is) || Include(new TaskFailureDetails(refused.ErrorType, refused.Message, null, null, null)),
         _ => false,
     };
 

@@ -12,6 +12,8 @@ namespace ActorCluster.Workflows.Failures;
 internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> outcomes, IEnumerable<DeclaredRefusal> refusals)
 {
     private const string StalledError = "actorcluster.stalled";
+    private const string DroppedTagPrefix = "actorcluster.dropped:";
+    private const int MaxDroppedNames = 20;
 
     public IReadOnlyList<DeclaredRefusal> Refusals { get; } = [.. refusals];
 
@@ -21,6 +23,18 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
             && !outcomes.Value.Include(activity.Thrown))
         {
             log.StepFailed(response.InstanceId, activity.Request.Name, activity.Thrown, failure.ErrorMessage);
+        }
+    }
+
+    /// <summary>A signal has no caller that could get its operation's exception.</summary>
+    public void Review(RunningBatch? batch, P.EntityBatchResult? response)
+    {
+        foreach (var (signal, result) in batch is null || response is null ? [] : batch.Signals.Zip(response.Results))
+        {
+            if (signal is not null && result.Failure?.FailureDetails is { } failure)
+            {
+                log.SignalFailed(batch!.EntityId, signal, $"{failure.ErrorType}: {failure.ErrorMessage}");
+            }
         }
     }
 
@@ -50,10 +64,10 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
             stalls.Add(turn, $"its code has thrown, but the instance fails only when its open steps have ended. {failure}");
         }
 
-        if (end?.OrchestrationStatus == P.OrchestrationStatus.Completed && turn.Values is not null
-            && turn.UnawaitedSignals.FirstOrDefault() is { } signal)
+        var hasFailed = end?.OrchestrationStatus == P.OrchestrationStatus.Failed && turn.Thrown is not null;
+        if (end?.OrchestrationStatus == P.OrchestrationStatus.Completed || hasFailed)
         {
-            log.SignalLost(turn, signal);
+            ReviewSignals(turn, end!);
         }
 
         ReviewEnd(turn, end);
@@ -80,6 +94,18 @@ internal sealed class ResponseReview(FailureLog log, IOptions<OrdinaryOutcomes> 
 #pragma warning disable CS0612 // The node refuses the further chunks of a response that is complete.
         response.IsPartial = false;
 #pragma warning restore CS0612
+    }
+
+    /// <summary>The cluster cannot see which signals the code has taken, so the end names the others for the instance's page.</summary>
+    private void ReviewSignals(RunningTurn turn, P.CompleteOrchestrationAction end)
+    {
+        foreach (var (signal, count) in turn.Waits.Signals.LeftIn(turn.Request).Take(MaxDroppedNames))
+        {
+            if (end.Tags.TryAdd(DroppedTagPrefix + signal, $"{count}"))
+            {
+                log.SignalDropped(turn, signal, count);
+            }
+        }
     }
 
     /// <summary>A timeout and a refused commit throw in no activity, so only the next turn shows them.</summary>

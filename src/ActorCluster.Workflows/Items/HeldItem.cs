@@ -2,7 +2,7 @@ using ActorCluster.Client.Legacy.Values;
 
 namespace ActorCluster.Workflows.Items;
 
-/// <summary>One work item, from its arrival until the cluster has its response. An entity's batch needs no subclass.</summary>
+/// <summary>One work item, from its arrival until the cluster has its response.</summary>
 /// <param name="token">The completion token.</param>
 /// <param name="defaults">The number that the cluster has stored with the item's instance.</param>
 internal class HeldItem(string token, int defaults = 0)

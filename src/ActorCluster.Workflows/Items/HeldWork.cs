@@ -59,6 +59,7 @@ internal sealed class HeldWork
         {
             { OrchestratorRequest: { } turn } => live ?? new RunningTurn(token, turn),
             { ActivityRequest: { } activity } => new RunningActivity(token, activity),
+            { EntityRequestV2: { } batch } => new RunningBatch(token, batch),
             _ => new HeldItem(token),
         };
     }

@@ -45,7 +45,7 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
 
     public TurnSteps Steps { get; } = new();
 
-    public TurnWaits Waits { get; } = new(request);
+    public TurnWaits Waits { get; } = new();
 
     /// <summary>Null until the code runs.</summary>
     public WorkerValues? Values { get; set; }
@@ -58,11 +58,8 @@ internal sealed class RunningTurn(string token, P.OrchestratorRequest request)
     /// <summary>The signals that the code has waited for. The SDK ignores case.</summary>
     public HashSet<string> AwaitedSignals { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The signals that have arrived without a wait. An entity's response is an event too, with a GUID as its name.</summary>
-    public IEnumerable<string> UnawaitedSignals => request.PastEvents.Concat(request.NewEvents)
-        .Select(each => each.EventRaised?.Name).OfType<string>()
-        .Where(name => !AwaitedSignals.Contains(name) && !name.StartsWith("actorcluster.", StringComparison.Ordinal))
-        .Where(name => !Guid.TryParse(name, out _));
+    /// <summary>The signals that have arrived without a wait.</summary>
+    public IEnumerable<string> UnawaitedSignals => TakenSignals.RaisedIn(request).Where(name => !AwaitedSignals.Contains(name));
 
     /// <summary>A response may be sent in chunks, or again.</summary>
     public bool IsFailureLogged { get; set; }

@@ -47,7 +47,7 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn
     {
         if (fireAt != DateTime.MaxValue || turn.Earlier.EndsInfiniteTimers)
         {
-            return Inner.CreateTimer(fireAt, cancellationToken);
+            return turn.Waits.Timers.Create(Inner, fireAt, turn.Values!.LongestTimer, cancellationToken);
         }
 
         var never = new TaskCompletionSource();
@@ -58,7 +58,7 @@ internal sealed class StepContext(TaskOrchestrationContext sdk, RunningTurn turn
     public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default)
     {
         turn.AwaitedSignals.Add(eventName);
-        return Inner.WaitForExternalEvent<T>(eventName, cancellationToken);
+        return turn.Waits.Signals.Add(eventName, Inner.WaitForExternalEvent<T>(eventName, cancellationToken));
     }
 
     public override void SendEvent(string instanceId, string eventName, object payload) => Inner.SendEvent(instanceId, eventName, payload);

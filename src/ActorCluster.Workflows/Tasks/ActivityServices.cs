@@ -15,7 +15,7 @@ internal static class ActivityServices
         var registry = host.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().CurrentValue;
         List<(string Task, Func<IServiceProvider, object> Create)> tasks =
         [
-            .. registry.GetActivities().Select(each => ($"activity '{each.Key}'", each.Value)),
+            .. registry.GetActivities().Select(each => ($"activity '{each.Key}'", ConstructedActivities.Track(each.Value))),
             .. registry.GetEntities().Select(each => ($"entity '{each.Key}'", each.Value)),
         ];
         foreach (var (task, create) in tasks)

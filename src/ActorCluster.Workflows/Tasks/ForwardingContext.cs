@@ -1,4 +1,5 @@
 using ActorCluster.Workflows.Items;
+using ActorCluster.Workflows.Waits;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 
@@ -15,7 +16,7 @@ internal abstract class ForwardingContext(TaskOrchestrationContext inner) : Task
 
     public override ParentOrchestrationInstance? Parent => inner.Parent;
 
-    public override DateTime CurrentUtcDateTime => inner.CurrentUtcDateTime;
+    public override DateTime CurrentUtcDateTime => InTurn.CurrentUtcDateTime;
 
     public override bool IsReplaying => inner.IsReplaying;
 
@@ -24,6 +25,15 @@ internal abstract class ForwardingContext(TaskOrchestrationContext inner) : Task
     public override IReadOnlyDictionary<string, object?> Properties => inner.Properties;
 
     protected override ILoggerFactory LoggerFactory => inner.ReplaySafeLoggerFactory;
+
+    private TaskOrchestrationContext InTurn
+    {
+        get
+        {
+            StateCondition.RefuseContext();
+            return inner;
+        }
+    }
 
     public override T GetInput<T>() => inner.GetInput<T>()!;
 
@@ -36,12 +46,12 @@ internal abstract class ForwardingContext(TaskOrchestrationContext inner) : Task
             : base.CreateTimer(delay, cancellationToken);
     }
 
-    public override Guid NewGuid() => inner.NewGuid();
+    public override Guid NewGuid() => InTurn.NewGuid();
 
-    public override void SetCustomStatus(object? customStatus) => inner.SetCustomStatus(customStatus);
+    public override void SetCustomStatus(object? customStatus) => InTurn.SetCustomStatus(customStatus);
 
     public override void ContinueAsNew(object? newInput = null, bool preserveUnprocessedEvents = true) =>
-        inner.ContinueAsNew(newInput, preserveUnprocessedEvents);
+        InTurn.ContinueAsNew(newInput, preserveUnprocessedEvents);
 
-    public override void ContinueAsNew(ContinueAsNewOptions options) => inner.ContinueAsNew(options);
+    public override void ContinueAsNew(ContinueAsNewOptions options) => InTurn.ContinueAsNew(options);
 }

@@ -19,12 +19,22 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
     public Task<(bool IsKept, T Value)> ConvertAsync<T>(string name, string? text) => WithHold(hold => ConvertAsync<T>(name, text, hold));
 
     /// <summary>Completes when the timer has fired, and no wait is parked.</summary>
-    public async Task HoldAsync(Task timer)
+    public Task HoldAsync(Task timer)
     {
-        await timer;
-        while (_holds is [var hold, ..])
+        var result = new TaskCompletionSource();
+        _ = ForwardAsync();
+        return result.Task;
+
+        // An await of a canceled task would throw in each replay.
+        async Task ForwardAsync()
         {
-            await hold.Task;
+            await Task.WhenAny(timer);
+            while (timer.IsCompletedSuccessfully && _holds is [var hold, ..])
+            {
+                await hold.Task;
+            }
+
+            result.SetFromTask(timer);
         }
     }
 
@@ -39,7 +49,7 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
         async Task ForwardAsync(Task<T> read)
         {
             await Task.WhenAny(read);
-            result.SetFromTask(read);
+            result.SetFromTask(hold.CanceledBy is { } token ? Task.FromCanceled<T>(token) : read);
             hold.Release();
         }
     }
@@ -52,6 +62,13 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
             if (!next.IsCompleted)
             {
                 hold.Release();
+            }
+
+            await Task.WhenAny(next);
+            if (next.IsCanceled && cancellation.IsCancellationRequested)
+            {
+                hold.CanceledBy = cancellation;
+                return default!;
             }
 
             if (await ConvertAsync<T>(name, (await next)?.Text, hold) is (true, var value))
@@ -106,6 +123,9 @@ internal sealed class SignalReader(TaskOrchestrationContext context, DataConvert
     private sealed class Hold(List<TaskCompletionSource> all)
     {
         private TaskCompletionSource? _taken;
+
+        /// <summary>Null unless the code has closed the wait. An exception for that would be thrown in each replay.</summary>
+        public CancellationToken? CanceledBy { get; set; }
 
         public void Take()
         {

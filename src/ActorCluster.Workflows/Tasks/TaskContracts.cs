@@ -72,9 +72,9 @@ internal sealed class TaskContracts(IServiceProvider host, ContractBuilder contr
             AddResults(code, results);
         }
 
-        foreach (var refusal in tasks.Orchestrators.Any() ? host.GetServices<DeclaredRefusal>() : [])
+        foreach (var refusal in tasks.Orchestrators.Any() ? RefusalsIn(programs) : [])
         {
-            contract.AddRoot($"{Contract.Refusal}{refusal.Class}", new(Shape.Opaque));
+            contract.AddRoot($"{Contract.Refusal}{refusal}", new(Shape.Opaque));
         }
 
         AddSignals(programs);
@@ -85,6 +85,15 @@ internal sealed class TaskContracts(IServiceProvider host, ContractBuilder contr
         .FirstOrDefault(type => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(TaskEntity<>))?.GenericTypeArguments[0];
 
     private static string NameOf<T>(RegisteredTask<T> task) => task.Version.Length == 0 ? task.Name : $"{task.Name}@{task.Version}";
+
+    /// <summary>A history names the class that was thrown, so the subclasses of a declared refusal count too.</summary>
+    private IEnumerable<Type> RefusalsIn(IEnumerable<Assembly?> programs)
+    {
+        List<Type> declared = [.. host.GetServices<DeclaredRefusal>().Select(refusal => refusal.Class)];
+        var assemblies = declared.Where(type => !TypeFields.IsOfFramework(type)).Select(type => type.Assembly).Union(programs);
+        var subclasses = declared.Count == 0 ? [] : assemblies.SelectMany(TypeHierarchy.LoadableTypes);
+        return declared.Union(subclasses.Where(type => declared.Exists(type.IsSubclassOf)));
+    }
 
     /// <summary>An operation waits in the log with its input.</summary>
     private IEnumerable<(string, Shape)> InputsOf(ITaskEntity entity) =>
@@ -145,9 +154,9 @@ internal sealed class TaskContracts(IServiceProvider host, ContractBuilder contr
             where !type.ContainsGenericParameters
             from field in type.GetFields((TypeFields.Declared & ~BindingFlags.Instance) | BindingFlags.Static)
             where IsSignal(field)
-            let signal = field.GetValue(null) as WorkflowSignal
+            let signal = field.GetValue(null) as INamedSignal
             where signal is not null
-            group signal.GetType().GenericTypeArguments[0] by signal.EventName;
+            group signal.GetType().GenericTypeArguments[0] by signal.Name;
         foreach (var types in declared)
         {
             Serve(ServedName.Signal, [types.Key]);

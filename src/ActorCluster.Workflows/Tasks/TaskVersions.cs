@@ -31,7 +31,7 @@ internal sealed class TaskVersions(DurableTaskRegistry registry, IServiceProvide
         var activities = _filters.Activities.Select(filter => Pair(
             filter.Name,
             filter.Versions,
-            all => all.GetActivities(),
+            all => all.GetActivities().Select(each => KeyValuePair.Create(each.Key, ConstructedActivities.Track(each.Value))),
             (probe, version) => probe.AddActivity(filter.Name, version, () => throw new NotSupportedException()))).ToList();
         return orchestrators.Contains(null) || activities.Contains(null)
             ? null

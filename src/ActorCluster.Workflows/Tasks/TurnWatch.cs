@@ -37,6 +37,7 @@ internal sealed class TurnWatch(Action hasLeftTurn, OwnScope scope, LiveExecutio
     /// <summary>Returns false outside the turn. The SDK's context must not be called there, because it is not thread-safe.</summary>
     public bool Admit()
     {
+        Waits.StateCondition.RefuseContext();
         if (live?.RunsOnThisThread ?? SynchronizationContext.Current == _turn)
         {
             return true;

@@ -77,7 +77,7 @@ internal sealed class WorkflowRuns(HeldWork work, FailureLog log, WorkerValues v
         {
             turn.Live?.End();
             turn.Watch?.NoteEndOfCode();
-            turn.Waits.HasCodeEnded = true;
+            turn.Waits.NoteEndOfCode();
         }
     }
 

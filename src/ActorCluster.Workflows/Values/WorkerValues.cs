@@ -15,6 +15,9 @@ internal sealed class WorkerValues(IOptionsMonitor<DurableTaskWorkerOptions> opt
     /// <summary>The converter that the SDK uses.</summary>
     public DataConverter Converter => Options.DataConverter;
 
+    /// <summary>The SDK splits a longer timer into several.</summary>
+    public TimeSpan LongestTimer => options.CurrentValue.MaximumTimerInterval;
+
     /// <exception cref="System.Text.Json.JsonException">Its declared type would lose a part of the value.</exception>
     public void Check(HeldItem item, DeclaredValue value)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Waits;
@@ -11,7 +12,7 @@ internal static class Deadlines
     public static DateTime After(TaskOrchestrationContext context, TimeSpan timeout)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var now = context.CurrentUtcDateTime;
+        var now = DateTime.SpecifyKind(context.CurrentUtcDateTime, DateTimeKind.Utc);
         if (timeout == Timeout.InfiniteTimeSpan || timeout >= None - now)
         {
             return None;
@@ -20,7 +21,20 @@ internal static class Deadlines
         return timeout < TimeSpan.Zero ? now : now + timeout;
     }
 
-    /// <summary>Rounds up, so that no wait ends early. A time without a kind counts as UTC.</summary>
+    /// <summary>
+    /// Call it only for a wait that no history has yet. A timer would read such a time as local, and recorded waits have read it as UTC.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The time has no kind.</exception>
+    public static void RequireKind(DateTime deadline)
+    {
+        if (deadline.Kind == DateTimeKind.Unspecified && deadline != None && deadline != DateTime.MinValue)
+        {
+            throw new MistakeException(
+                $"the deadline {deadline:s} is neither in UTC nor local: pass DateTimeOffset.UtcDateTime, or call DateTime.SpecifyKind");
+        }
+    }
+
+    /// <summary>Rounds up, so that no wait ends early.</summary>
     public static long UnixMsOf(DateTime deadline)
     {
         var utc = deadline.Kind == DateTimeKind.Local ? deadline.ToUniversalTime() : deadline;

@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Client;
-using ActorCluster.Client.Aggregates;
-using ActorCluster.Client.Commits;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows.Items;
 using ActorCluster.Workflows.Values;
@@ -11,22 +9,16 @@ using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Waits;
 
-/// <summary>What a look at a stream has found.</summary>
-/// <param name="Version">The stream's version.</param>
-/// <param name="IsMet">Whether its state meets the condition.</param>
-/// <param name="Value">What the code has selected from that state.</param>
-internal sealed record Look(long Version, bool IsMet, object? Value);
-
 /// <summary>
-/// A step that waits for a state. It calls an activity that the cluster keeps open, and <see cref="TurnWaits"/> looks at the state. This
-/// is orchestrator code, apart from <see cref="LookAsync"/>.
+/// A step that waits for a state. It calls an activity that the cluster keeps open, and <see cref="TurnWaits"/> finds it when a look is
+/// due. This is orchestrator code.
 /// </summary>
-/// <param name="Topic">The aggregate's topic.</param>
-/// <param name="Key">The stream's key.</param>
-/// <param name="LookAsync">Loads the state through a commit that is never sent.</param>
-internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Task<Look>> LookAsync)
+/// <param name="condition">The stream, and what the wait asks of it.</param>
+/// <param name="select">Picks the step's value from the state that has met the condition.</param>
+/// <param name="deadline">See <see cref="Deadlines"/>.</param>
+internal sealed class StateWait(StateCondition condition, Func<object?, DeclaredValue> select, DateTime deadline)
 {
-    /// <summary>The step's result if its instance's code has ended without it.</summary>
+    /// <summary>The step's result if its code has closed it, or has ended without it.</summary>
     public const string Withdrawn = "\"withdrawn\"";
 
     private const string ActivityPrefix = "actorcluster.wait:";
@@ -36,41 +28,62 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
     private const string MetPrefix = "{\"met\":";
 
     /// <summary>Replays compare the name. A key may be too long for it, so the name has the key's hash.</summary>
-    public string Name { get; } = $"{ActivityPrefix}{Topic}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Key)), 0, 4)}";
+    public string Name { get; } =
+        $"{ActivityPrefix}{condition.Topic}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(condition.Key)), 0, 4)}";
 
-    public static StateWait Of<T, TResult>(object id, Func<T?, bool> condition, Func<T?, TResult> select)
-        where T : class
-    {
-        var key = id as string ?? StreamKey.Of(id);
-        ArgumentException.ThrowIfNullOrEmpty(key, nameof(id));
-        var topic = AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
-        var turn = RunningTurn.Current;
-        return new(topic, key, LookAsync);
+    public StateCondition Condition => condition;
 
-        async Task<Look> LookAsync(AtomicCommit commit)
-        {
-            var state = await commit.LoadAsync<T>(id).ConfigureAwait(false);
-            var version = commit.Transaction!.Loads.Find<T>(topic, key)!.Loaded.Version;
-            if (!condition(state))
-            {
-                return new(version, IsMet: false, Value: null);
-            }
+    public Func<object?, DeclaredValue> Select => select;
 
-            var selected = select(state);
-            turn!.Values!.Check(turn, DeclaredValue.Of(selected));
-            turn.Values.CheckState(turn, selected);
-            return new(version, IsMet: true, selected);
-        }
-    }
+    public DateTime Deadline => deadline;
+
+    /// <summary>Whether the code no longer wants the result. The task of <see cref="RunAsync{TResult}"/> then never ends.</summary>
+    public bool IsClosed { get; set; }
 
     /// <summary>The step's result if the condition is met.</summary>
     /// <param name="value">The selected value, as the worker's converter has written it.</param>
     public static string ResultOf(string? value) => $"{MetPrefix}{value ?? "null"}}}";
 
-    public async Task<WaitResult<TResult>> RunAsync<TResult>(TaskOrchestrationContext context, DateTime deadline)
+    public static Func<object?, DeclaredValue> Selecting<T, TResult>(Func<T?, TResult> select)
+        where T : class
     {
-        var turn = RunningTurn.Current ?? throw new InvalidOperationException("a wait for a state needs a worker of AddWorkflows");
-        var options = new TaskOptions().WithTag(StreamTag, Key);
+        ArgumentNullException.ThrowIfNull(select);
+        return state => DeclaredValue.Of(select((T?)state));
+    }
+
+    /// <summary>Lets a token close the wait. The code goes on at once, and no replay throws unless the code awaits the task.</summary>
+    /// <param name="run">Calls <see cref="RunAsync{TResult}"/>.</param>
+    /// <param name="cancellation">The code's token.</param>
+    public Task<T> CloseAt<T>(Func<Task<T>> run, CancellationToken cancellation)
+    {
+        if (!cancellation.CanBeCanceled)
+        {
+            return run();
+        }
+
+        var result = new TaskCompletionSource<T>();
+        var closing = cancellation.Register(() =>
+        {
+            IsClosed = true;
+            result.SetCanceled(cancellation);
+        });
+        _ = IsClosed ? Task.CompletedTask : ForwardAsync(run());
+        return result.Task;
+
+        async Task ForwardAsync(Task<T> running)
+        {
+            await Task.WhenAny(running);
+            closing.Unregister();
+            result.TrySetFromTask(running);
+        }
+    }
+
+    public async Task<WaitResult<TResult>> RunAsync<TResult>(TaskOrchestrationContext context)
+    {
+        var (waits, values) = RunningTurn.Current is { } turn
+            ? (turn.Waits, turn.Values!)
+            : throw new InvalidOperationException("a wait for a state needs a worker of AddWorkflows");
+        var options = new TaskOptions().WithTag(StreamTag, condition.Key);
         if (deadline != Deadlines.None)
         {
             options = options.WithTag(DeadlineTag, Deadlines.UnixMsOf(deadline).ToString(CultureInfo.InvariantCulture));
@@ -80,11 +93,16 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         var result = Withdrawn;
         while (result == Withdrawn)
         {
-            result = await CallAsync(context, turn.Waits.Add(this, options));
-            if (turn.Waits.HasCodeEnded)
+            // The key is the input too, so that a history shows it.
+            var call = waits.Begin(this, options, tagged => context.CallActivityAsync<RawValue?>(Name, condition.Key, tagged));
+            await Task.WhenAny(call);
+            if (IsClosed || (waits.HasCodeEnded && call.IsCompletedSuccessfully))
             {
+                _ = call.Exception;
                 await new TaskCompletionSource().Task; // The branch that the code has left never goes on.
             }
+
+            result = await ResultOfAsync(call);
         }
 
         if (result == TimedOut)
@@ -98,20 +116,19 @@ internal sealed record StateWait(string Topic, string Key, Func<AtomicCommit, Ta
         }
 
         var value = result[MetPrefix.Length..^1];
-        var selected = value == "null" ? default : (TResult?)turn.Values!.Converter.Deserialize(value, typeof(TResult));
+        var selected = value == "null" ? default : (TResult?)values.Converter.Deserialize(value, typeof(TResult));
         return new(hasTimedOut: false, selected!);
     }
 
-    /// <summary>The key is the input too, so that a history shows it.</summary>
-    private async Task<string> CallAsync(TaskOrchestrationContext context, TaskOptions options)
+    private static async Task<string> ResultOfAsync(Task<RawValue?> call)
     {
         try
         {
-            return (await context.CallActivityAsync<RawValue?>(Name, Key, options))?.Text ?? "";
+            return (await call)?.Text ?? "";
         }
         catch (TaskFailedException failed) when (failed.FailureDetails.ErrorType == ErrorCodes.Refused)
         {
-            throw DecisionRefusedException.Parse(failed.FailureDetails.ErrorMessage);
+            throw DecisionRefusedException.Of(failed.FailureDetails);
         }
         catch (TaskFailedException failed)
         {

@@ -6,52 +6,49 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Waits;
 
 /// <summary>
-/// The waits for states that one turn's code has begun, replayed ones too. Only the code knows their conditions, so the cluster asks for a
-/// look with a turn. A tag in the history leads from a recorded action to its wait.
+/// The waits that one run of an orchestrator's code has begun, replayed ones too. Only the code knows the condition of a wait for a state,
+/// so the cluster asks for a look with a turn. A tag in the history leads from a recorded action to its wait.
 /// <code>
 /// a new wait                      is looked at in the turn that begins it
 /// its stream or deadline is due   the cluster sends a turn without events, and names the action
-/// the code ends                   its open waits are withdrawn, because the SDK ends no instance that has an open activity
+/// the code closes it, or ends     it is withdrawn, because the SDK ends no instance that has an open activity
 /// </code>
 /// </summary>
-/// <param name="request">The turn, with its whole history.</param>
-internal sealed class TurnWaits(P.OrchestratorRequest request)
+internal sealed class TurnWaits
 {
     private const string PlaceTag = "actorcluster.wait";
-    private const string SeenTag = "actorcluster.seen-version";
 
-    private readonly List<StateWait> _begun = [];
+    /// <summary>By their places among all waits for states that the code has begun.</summary>
+    private readonly SortedDictionary<int, Call> _open = [];
+    private int _begun;
 
-    public bool HasCodeEnded { get; set; }
+    public bool HasCodeEnded { get; private set; }
 
-    /// <summary>Fills in a look's action.</summary>
-    /// <param name="look">An action that <see cref="AddLooks"/> has returned.</param>
-    /// <param name="version">The stream's version.</param>
-    /// <param name="result">The step's result; null if it goes on.</param>
-    public static void Report(P.ScheduleTaskAction look, long version, string? result)
+    public LostTimers Timers { get; } = new();
+
+    public TakenSignals Signals { get; } = new();
+
+    public void NoteEndOfCode()
     {
-        look.Tags[SeenTag] = version.ToString(CultureInfo.InvariantCulture);
-        look.Input = result;
+        HasCodeEnded = true;
+        Signals.Close();
+        Timers.Close();
     }
 
-    /// <summary>Lets a look fail its step.</summary>
-    public static void ReportFailure(P.ScheduleTaskAction look, string errorType, string message)
+    /// <summary>Calls a wait's activity, with the wait's place among the options.</summary>
+    public Task<T> Begin<T>(StateWait wait, TaskOptions options, Func<TaskOptions, Task<T>> call)
     {
-        Report(look, version: 0, message);
-        look.Tags[WorkerProtocol.LookError] = errorType;
-    }
-
-    /// <summary>Returns the options with the wait's place among its execution's waits.</summary>
-    public TaskOptions Add(StateWait wait, TaskOptions options)
-    {
-        _begun.Add(wait);
-        return options.WithTag(PlaceTag, (_begun.Count - 1).ToString(CultureInfo.InvariantCulture));
+        var place = _begun++;
+        var result = call(options.WithTag(PlaceTag, place.ToString(CultureInfo.InvariantCulture)));
+        _open[place] = new(wait, result);
+        return result;
     }
 
     /// <summary>Adds an action for each look to a response or a chunk of one, and returns those that need the state.</summary>
-    public List<(P.ScheduleTaskAction Look, StateWait Wait)> AddLooks(P.OrchestratorResponse response)
+    public List<DueLook> AddLooks(P.OrchestratorRequest request, P.OrchestratorResponse response)
     {
-        if (_begun.Count == 0 || response.Actions.Any(action => action.CompleteOrchestration is not null))
+        _open.Where(each => each.Value.HasResult).ToList().ForEach(each => _open.Remove(each.Key));
+        if (_open.Count == 0 || response.Actions.Any(action => action.CompleteOrchestration is not null))
         {
             return [];
         }
@@ -62,49 +59,92 @@ internal sealed class TurnWaits(P.OrchestratorRequest request)
             response.Actions.RemoveAt(response.Actions.Count - 1);
         }
 
-        List<(P.ScheduleTaskAction Look, StateWait Wait)> looks = [];
-        foreach (var (id, wait) in NewIn(response).Concat(DueWith(response)).ToList())
+        foreach (var action in response.Actions)
         {
-            var look = new P.ScheduleTaskAction { Name = WorkerProtocol.Look };
-            response.Actions.Add(new P.OrchestratorAction { Id = id, ScheduleTask = look });
-            Report(look, version: 0, HasCodeEnded ? StateWait.Withdrawn : null);
-            looks.Add((look, wait));
+            Find(action.ScheduleTask?.Tags.GetValueOrDefault(PlaceTag))?.NoteNew(action.Id);
         }
 
-        return HasCodeEnded ? [] : looks;
+        HashSet<int> added = [.. response.Actions.Select(action => action.Id)];
+        List<DueLook> looks = [];
+        foreach (var call in _open.Values.Where(call => call.Id is { } id && added.Contains(id)))
+        {
+            AddLook(call, action => new(call.Wait, action) { NewTicket = call.Ticket });
+        }
+
+        foreach (var call in DueWith(request, response).Where(call => !added.Contains(call.Id!.Value)))
+        {
+            AddLook(call, action => new(call.Wait, action) { Seen = DueLook.SeenIn(request, call.Id!.Value) });
+        }
+
+        return looks;
+
+        void AddLook(Call call, Func<P.ScheduleTaskAction, DueLook> create)
+        {
+            var look = create(new() { Name = WorkerProtocol.Look });
+            response.Actions.Add(new P.OrchestratorAction { Id = call.Id!.Value, ScheduleTask = look.Action });
+            look.Report(version: 0, IsLeft(call) ? StateWait.Withdrawn : null);
+            if (!IsLeft(call))
+            {
+                looks.Add(look);
+            }
+        }
     }
 
-    private IEnumerable<(int Id, StateWait Wait)> NewIn(P.OrchestratorResponse response) =>
-        WaitsAmong(response.Actions.Select(action => (action.Id, action.ScheduleTask?.Tags.GetValueOrDefault(PlaceTag))));
+    private bool IsLeft(Call call) => HasCodeEnded || call.Wait.IsClosed;
 
-    /// <summary>The recorded waits that are open, and need a look or a withdrawal. Those go with the response's last chunk.</summary>
-    private IEnumerable<(int Id, StateWait Wait)> DueWith(P.OrchestratorResponse response)
+    /// <summary>
+    /// The recorded waits that need a look or a withdrawal. Those go with the response's last chunk. The cluster blocks a turn that leaves
+    /// out a look, as it does if changed code lacks the wait.
+    /// </summary>
+    private IEnumerable<Call> DueWith(P.OrchestratorRequest request, P.OrchestratorResponse response)
     {
-        var named = request.Properties.GetValueOrDefault(WorkerProtocol.DueLooks)?.ListValue?.Values ?? [];
 #pragma warning disable CS0612 // The protocol has deprecated chunks.
-        if (response.IsPartial || (named.Count == 0 && !HasCodeEnded))
+        if (response.IsPartial)
 #pragma warning restore CS0612
         {
             return [];
         }
 
+        FindReplayed(request);
+        var named = request.Properties.GetValueOrDefault(WorkerProtocol.DueLooks)?.ListValue?.Values ?? [];
         HashSet<int> due = [.. named.Select(each => (int)each.NumberValue)];
-        var closed = request.PastEvents.Concat(request.NewEvents)
-            .Select(each => each.TaskCompleted?.TaskScheduledId ?? each.TaskFailed?.TaskScheduledId).ToHashSet();
-        return WaitsAmong(request.PastEvents
-            .Where(each => (HasCodeEnded || due.Contains(each.EventId)) && !closed.Contains(each.EventId))
-            .Select(each => (each.EventId, each.TaskScheduled?.Tags.GetValueOrDefault(PlaceTag))));
+        return _open.Values.Where(call => call.Id is { } id && (IsLeft(call) || due.Contains(id)));
     }
 
-    /// <summary>The cluster blocks a turn that leaves out a look, as it does if changed code lacks the wait.</summary>
-    private IEnumerable<(int Id, StateWait Wait)> WaitsAmong(IEnumerable<(int Id, string? Place)> actions)
+    /// <summary>Searches the history from its end, and only until each open wait has its action's number.</summary>
+    private void FindReplayed(P.OrchestratorRequest request)
     {
-        foreach (var (id, text) in actions)
+        var missing = _open.Values.Count(call => call.Id is null);
+        for (var i = request.PastEvents.Count - 1; missing > 0 && i >= 0; i--)
         {
-            if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var place) && place < _begun.Count)
+            if (Find(request.PastEvents[i].TaskScheduled?.Tags.GetValueOrDefault(PlaceTag)) is { Id: null } call)
             {
-                yield return (id, _begun[place]);
+                call.Id = request.PastEvents[i].EventId;
+                missing--;
             }
+        }
+    }
+
+    private Call? Find(string? place) =>
+        int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? _open.GetValueOrDefault(number) : null;
+
+    private sealed class Call(StateWait wait, Task result)
+    {
+        public StateWait Wait => wait;
+
+        /// <summary>The number of its action; null until that is found.</summary>
+        public int? Id { get; set; }
+
+        /// <summary>0 for a replayed wait, whose requests name its ticket.</summary>
+        public long Ticket { get; private set; }
+
+        /// <summary>A cancel fails a wait in the code even if the cluster has spared it.</summary>
+        public bool HasResult => result.IsCompleted && result.Exception?.InnerException is not WorkflowCanceledException;
+
+        public void NoteNew(int id)
+        {
+            Id = id;
+            Ticket = Ticket > 0 ? Ticket : Random.Shared.NextInt64(1, long.MaxValue);
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed class WaitResult<T>
         _value = value;
     }
 
-    /// <summary>Whether a look after the deadline has found the condition false.</summary>
+    /// <summary>Whether no state has met the condition, up to a look after the deadline.</summary>
     public bool HasTimedOut { get; }
 
     /// <summary>What the code has selected from the state that met the condition.</summary>

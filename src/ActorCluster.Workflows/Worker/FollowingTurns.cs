@@ -51,6 +51,7 @@ internal sealed class FollowingTurns
         var start = request.NewEvents[0];
         var call = commit.ScheduleTask;
         request.Properties.Remove(WorkerProtocol.DueLooks);
+        request.Properties.Remove(WorkerProtocol.SeenVersions);
         request.PastEvents.AddRange(request.NewEvents);
         request.PastEvents.Add(new P.HistoryEvent
         {

@@ -45,6 +45,8 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
 
     public required ResponseReview Review { get; init; }
 
+    public required Waits.StreamLooks Looks { get; init; }
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -138,6 +140,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
                 }
                 else if (!EarlyTurns.IsEarly(token))
                 {
+                    Review.Review(work.Find(token) as RunningBatch, request as P.EntityBatchResult);
                     await SendAsync().ConfigureAwait(false);
                 }
             }
@@ -180,7 +183,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         Review.Review(turn, response, work.Stalls);
         var isEarly = EarlyTurns.IsEarly(turn.Token);
         var cancellation = options.CancellationToken;
-        using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, channel.Calls, cancellation);
+        using var decisions = channel.Calls is null ? null : new TurnDecisions(turn, response, Review, Looks, channel.Calls, cancellation);
         var isDecided = true;
         if (decisions is not null)
         {
@@ -213,7 +216,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     private void EndFollower(RunningTurn turn, P.OrchestratorResponse response)
     {
         // Code that ends must withdraw its open waits for states, which only an ordinary turn can do.
-        turn.Waits.AddLooks(response);
+        turn.Waits.AddLooks(turn.Request, response);
         if (FollowingTurns.IsPlain(turn, response))
         {
             Review.Review(turn, response, work.Stalls);

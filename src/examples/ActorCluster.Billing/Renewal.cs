@@ -90,10 +90,9 @@ public sealed class Renewal : TaskOrchestrator<Month, bool>
                 return status == SubscriptionStatus.Active;
             }
 
-            // A wait for a state takes nothing away, so the code can leave the one that loses.
-            await await Task.WhenAny(
-                context.WaitUntilAsync<Invoice>(bill.InvoiceId, Invoice.IsSettled),
-                context.WaitUntilAsync<Subscription>(customer, subscription => subscription is null or { IsCanceled: true }));
+            await context.WaitForFirstSignalAsync(
+                WorkflowSignal.When<Invoice>(bill.InvoiceId, Invoice.IsSettled),
+                WorkflowSignal.When<Subscription>(customer, subscription => subscription is null or { IsCanceled: true }));
         }
     }
 

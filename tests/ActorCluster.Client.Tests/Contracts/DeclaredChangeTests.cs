@@ -25,6 +25,7 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
         ["entity till:state.Total is removed"] = (Entity<Till<One.Bill, int>>(), Entity<Till<Two.Bill, int>>()),
         ["entity till:set().Total is removed"] = (Entity<Till<int, One.Bill>>(), Entity<Till<int, Two.Bill>>()),
         ["ClosedException is removed"] = (Workflow<Judge<int>>().And(all => all.AddRefusal<ClosedException>()), Workflow<Judge<int>>()),
+        ["HolidayException is removed"] = (Workflow<Judge<int>>().And(all => all.AddRefusal<ClosedException>()), Workflow<Judge<int>>()),
     };
 
     public static TheoryData<string> Findings => [.. Changes.Keys];
@@ -160,7 +161,9 @@ public sealed class DeclaredChangeTests(EventNode node) : InOwnSpace(node)
         public TState Set(TInput input) => input is null ? default! : State;
     }
 
-    private sealed class ClosedException : Exception;
+    private class ClosedException : Exception;
+
+    private sealed class HolidayException : ClosedException;
 
     private sealed class InKebabCase() : JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower);
 

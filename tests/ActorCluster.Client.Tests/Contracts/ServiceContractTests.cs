@@ -160,7 +160,8 @@ public sealed class ServiceContractTests(EventNode node) : IClassFixture<EventNo
     {
         private static readonly WorkflowSignal<bool> Approved = new("manager-approved");
 
-        public override Task<bool> RunAsync(TaskOrchestrationContext context, int input) => context.WaitForExternalEvent(Approved);
+        public override async Task<bool> RunAsync(TaskOrchestrationContext context, int input) =>
+            await context.WaitForExternalEvent(Approved);
     }
 
     private sealed class FailingStart : IHostedService

@@ -10,6 +10,8 @@ namespace ActorCluster.Client.Commits.Stores;
 internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient streams, string topic) : IAggregateStore<T>
     where T : class
 {
+    public TimeProvider Clock => calls.Clock;
+
     private bool ExpectsNew { get; init; }
 
     public IAggregateStore<T> ExpectingNew() => new AggregateStore<T>(calls, streams, topic) { ExpectsNew = true };

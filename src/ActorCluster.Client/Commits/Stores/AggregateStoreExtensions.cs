@@ -2,7 +2,10 @@ using ActorCluster.Client.Commits.Stores;
 
 namespace ActorCluster.Client;
 
-/// <summary>The methods of an <see cref="IAggregateStore{T}"/> for a <c>Guid</c> or a typed ID: see <see cref="StreamKey"/>.</summary>
+/// <summary>
+/// The methods of an <see cref="IAggregateStore{T}"/> for a <c>Guid</c> or a typed ID (see <see cref="StreamKey"/>), and a wait
+/// for a state.
+/// </summary>
 public static class AggregateStoreExtensions
 {
     /// <inheritdoc cref="IAggregateStore{T}.LoadAsync"/>
@@ -54,6 +57,48 @@ public static class AggregateStoreExtensions
         this IAggregateStore<T> store, TId id, CancellationToken cancellationToken = default)
         where T : class
         where TId : notnull => store.WatchAsync(KeyIn(store, id), cancellationToken);
+
+    /// <summary>Waits until an aggregate meets a condition. It tests the state now and after each event, as a watch shows it.</summary>
+    /// <param name="store">The aggregate's store.</param>
+    /// <param name="id">The stream's key, a <c>Guid</c> or a typed ID.</param>
+    /// <param name="condition">Gets null for a stream without events.</param>
+    /// <param name="timeout">The current state is tested in any case. <see cref="Timeout.InfiniteTimeSpan"/> sets no limit.</param>
+    /// <param name="cancellationToken">Ends the wait with an exception.</param>
+    /// <returns>The first state that has met the condition; null if the time has passed.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, or longer than 49 days.</exception>
+    public static async Task<LoadedStream<T?>?> WaitUntilAsync<T, TId>(
+        this IAggregateStore<T> store, TId id, Func<T?, bool> condition, TimeSpan timeout, CancellationToken cancellationToken = default)
+        where T : class
+        where TId : notnull
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(condition);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var time = new CancellationTokenSource(timeout, (store as AggregateStore<T>)?.Clock ?? TimeProvider.System);
+        CancellationTokenRegistration? limit = null;
+        try
+        {
+            await foreach (var stream in store.WatchAsync(id as string ?? KeyIn(store, id), end.Token).ConfigureAwait(false))
+            {
+                if (condition(stream.State))
+                {
+                    return stream;
+                }
+
+                limit ??= time.Token.Register(end.Cancel);
+            }
+
+            return null;
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+        finally
+        {
+            limit?.Dispose();
+        }
+    }
 
     /// <inheritdoc cref="IAggregateStore{T}.EraseAsync"/>
     public static Task<long> EraseAsync<T, TId>(this IAggregateStore<T> store, TId id, CancellationToken cancellationToken = default)

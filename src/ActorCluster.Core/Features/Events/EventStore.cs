@@ -37,6 +37,9 @@ internal sealed partial class EventStore
 
     internal Streams.StreamWatches Watches => field ??= new(Rows);
 
+    /// <summary>The keys whose streams have got events in the current entry. Null stands for the deletion of an indexed topic.</summary>
+    internal List<string?> AdvancedKeys { get; } = [];
+
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format
     {

@@ -8,6 +8,9 @@ namespace ActorCluster.Core.Schedules;
 /// <param name="EndUnixMs">No occurrence is later; 0 for none.</param>
 internal sealed record ScheduleTiming(string Cron, string TimeZone = "", long EveryMs = 0, long StartUnixMs = 0, long EndUnixMs = 0);
 
+/// <summary>Times that a change has replaced. Their occurrences up to and including the change still count.</summary>
+internal sealed record ReplacedTiming(ScheduleTiming Timing, long UntilUnixMs);
+
 /// <summary>What an occurrence does.</summary>
 /// <param name="Kind">What it starts or publishes.</param>
 /// <param name="Name">The topic, the saga's definition or the workflow's name.</param>
@@ -87,6 +90,9 @@ internal sealed record StoredSchedule(string Name, ScheduleSpec Spec, string Own
 
     /// <summary>All occurrences up to and including this time are settled.</summary>
     public long SettledUnixMs { get; init; }
+
+    /// <summary>The earlier times that may have unsettled occurrences, the oldest first.</summary>
+    public IReadOnlyList<ReplacedTiming> Replaced { get; init; } = [];
 
     /// <summary>When the leader must look at it; 0 for never.</summary>
     public long DueUnixMs { get; init; }

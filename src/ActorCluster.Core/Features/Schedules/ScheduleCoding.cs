@@ -75,6 +75,15 @@ internal static class ScheduleCoding
         writer.Text(schedule.Problem);
         writer.Text(schedule.LastRunId);
         writer.List(schedule.Recent, WriteRun);
+        if (schedule.Replaced.Count > 0)
+        {
+            writer.List(schedule.Replaced, static (to, replaced) =>
+            {
+                Write(to, replaced.Timing);
+                to.Number(replaced.UntilUnixMs);
+            });
+        }
+
         return writer.Written;
     }
 
@@ -91,21 +100,31 @@ internal static class ScheduleCoding
             Problem = reader.Text(),
             LastRunId = reader.Text(),
             Recent = reader.List(ReadRun),
+            Replaced = reader.IsAtEnd ? [] : reader.List(static (ref from) => new ReplacedTiming(ReadTiming(ref from), from.Number())),
         };
     }
 
     private static void Write(RecordWriter writer, ScheduleSpec spec)
     {
         var (timing, action, overlap, missed) = spec;
-        writer.Text(timing.Cron);
-        writer.Text(timing.TimeZone);
-        writer.Numbers(timing.EveryMs, timing.StartUnixMs, timing.EndUnixMs, (long)action.Kind);
+        Write(writer, timing);
+        writer.Number((long)action.Kind);
         Array.ForEach([action.Name, action.Input, action.EventType, action.EventKey, action.WorkflowVersion], writer.Text);
         writer.Numbers((long)overlap, (long)missed);
     }
 
+    private static void Write(RecordWriter writer, ScheduleTiming timing)
+    {
+        writer.Text(timing.Cron);
+        writer.Text(timing.TimeZone);
+        writer.Numbers(timing.EveryMs, timing.StartUnixMs, timing.EndUnixMs);
+    }
+
+    private static ScheduleTiming ReadTiming(ref CompactReader reader) =>
+        new(reader.Text(), reader.Text(), Time(ref reader), Time(ref reader), Time(ref reader));
+
     private static ScheduleSpec ReadSpec(ref CompactReader reader) => new(
-        new ScheduleTiming(reader.Text(), reader.Text(), Time(ref reader), Time(ref reader), Time(ref reader)),
+        ReadTiming(ref reader),
         new ScheduleAction(reader.Choice<ActionKind>(), reader.Text(), reader.Text())
         {
             EventType = reader.Text(),

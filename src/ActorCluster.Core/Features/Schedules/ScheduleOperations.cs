@@ -32,10 +32,13 @@ internal abstract record ScheduleOperation(string Name) : RuleOperation
         schedule with { DueUnixMs = schedule.IsPaused ? 0 : Math.Max(1, context.NowUnixMs) };
 
     protected static StoredSchedule FromNow(StoredSchedule schedule, RuleContext context) =>
-        schedule with { SettledUnixMs = Math.Max(schedule.SettledUnixMs, context.NowUnixMs) };
+        schedule with { SettledUnixMs = Math.Max(schedule.SettledUnixMs, context.NowUnixMs), Replaced = [] };
 }
 
-/// <summary>Creates or replaces a schedule. With the same timing it keeps its progress, so a program may repeat it at each start.</summary>
+/// <summary>
+/// Creates or replaces a schedule. With the same timing it keeps its progress, so a program may repeat it at each start. Other times hold
+/// from now on, and the occurrences that are due stay.
+/// </summary>
 internal sealed record PutSchedule(string Name, ScheduleSpec Spec, string Owner) : ScheduleOperation(Name)
 {
     /// <summary>Leaves room in a run's ID for its time.</summary>
@@ -44,7 +47,13 @@ internal sealed record PutSchedule(string Name, ScheduleSpec Spec, string Owner)
     /// <summary>Each occurrence rewrites the schedule's row.</summary>
     public const int MaxInputBytes = 64 << 10;
 
-    public override Rejection? Check(RuleContext context) => Validate();
+    /// <summary>Bounds the row of a schedule whose run hangs.</summary>
+    private const int MaxReplaced = 100;
+
+    public override Rejection? Check(RuleContext context) => Validate()
+        ?? (context.Open<ScheduleTable>().Find(Name) is { Replaced.Count: >= MaxReplaced } stored && KeepsRuns(stored, context)
+            ? new(RejectionReason.Conflict, $"schedule '{Name}' has waiting runs from {MaxReplaced} changes: a pause drops them")
+            : null);
 
     public Rejection? Validate() => Names.Check("schedule", Name)
         ?? (Spec.Action.Kind == ActionKind.Event ? Names.Check("topic", Spec.Action.Name) : null)
@@ -58,8 +67,17 @@ internal sealed record PutSchedule(string Name, ScheduleSpec Spec, string Owner)
         }
 
         var changed = schedule is null ? new(Name, Spec, Owner) : schedule with { Spec = Spec, Owner = Owner, Problem = "" };
+        if (schedule is not null && KeepsRuns(schedule, context))
+        {
+            return Wake(changed with { Replaced = [.. schedule.Replaced, new(schedule.Spec.Timing, context.NowUnixMs)] }, context);
+        }
+
         return Wake(schedule?.Spec.Timing == Spec.Timing ? changed : FromNow(changed, context), context);
     }
+
+    /// <summary>The rules cannot compute occurrences. But while one is due, the leader looks again well within the grace.</summary>
+    private bool KeepsRuns(StoredSchedule stored, RuleContext context) => stored.Spec.Timing != Spec.Timing
+        && !context.Earlier.DropsWaitingRuns && stored.DueUnixMs > 0 && stored.DueUnixMs <= context.NowUnixMs + SchedulePlanner.GraceMs;
 
     private string? Problem() => Spec switch
     {
@@ -112,7 +130,13 @@ internal sealed record AdvanceSchedule(string Name, long Stamp, long DueUnixMs, 
     protected override StoredSchedule Change(StoredSchedule? schedule, RuleContext context)
     {
         var advanced = schedule! with { DueUnixMs = DueUnixMs, Problem = Problem };
-        return Run is null ? advanced : context.Open<ScheduleTable>().Record(advanced with { SettledUnixMs = Run.ScheduledUnixMs }, Run);
+        if (Run is null)
+        {
+            return advanced;
+        }
+
+        var replaced = advanced.Replaced.Where(each => each.UntilUnixMs > Run.ScheduledUnixMs);
+        return context.Open<ScheduleTable>().Record(advanced with { SettledUnixMs = Run.ScheduledUnixMs, Replaced = [.. replaced] }, Run);
     }
 }
 

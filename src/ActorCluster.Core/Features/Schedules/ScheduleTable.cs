@@ -86,7 +86,9 @@ internal sealed class ScheduleTable(RuleContext context) : IStatePart<ScheduleTa
         foreach (var schedule in List(context.Store, "", ""))
         {
             var settled = shift.OfStamp(schedule.SettledUnixMs);
-            Replace(schedule, schedule with { SettledUnixMs = settled, DueUnixMs = schedule.IsPaused ? 0 : shift.ToUnixMs });
+            var replaced = schedule.Replaced.Select(each => each with { UntilUnixMs = shift.OfStamp(each.UntilUnixMs) });
+            var dueUnixMs = schedule.IsPaused ? 0 : shift.ToUnixMs;
+            Replace(schedule, schedule with { SettledUnixMs = settled, Replaced = [.. replaced], DueUnixMs = dueUnixMs });
         }
     }
 

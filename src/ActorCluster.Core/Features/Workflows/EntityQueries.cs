@@ -11,13 +11,18 @@ internal sealed record EntityInfo(string Id, long UpdatedUnixMs, long Backlog, s
     /// <summary>What its messages wait for, and its parked signals. Empty unless the query asks for waits.</summary>
     public IReadOnlyList<Wait> Waits { get; init; } = [];
 
+    public FailedSignals? Dropped { get; init; }
+
     public static EntityInfo Of(IStoreReader rows, Entity entity, bool withState) => new(
         entity.Id,
         entity.UpdatedUnixMs,
         entity.Backlog,
         entity.LockedBy?.Id,
         entity.HasState,
-        withState ? rows.Payload(entity.Id, PayloadSlot.EntityState)?.Data : null);
+        withState ? rows.Payload(entity.Id, PayloadSlot.EntityState)?.Data : null)
+    {
+        Dropped = withState ? entity.Dropped : null,
+    };
 }
 
 internal sealed record EntityPage(IReadOnlyList<EntityInfo> Entities, string? Next) : QueryResult;

@@ -6,6 +6,9 @@ internal abstract record WorkflowNotice;
 /// <summary>An instance has changed. The status is null after a purge.</summary>
 internal sealed record WorkflowChanged(string Id, string Name, WorkflowStatus? Status) : WorkflowNotice;
 
+/// <summary>No code of an instance or an entity will get a signal. The leader logs that.</summary>
+internal sealed record SignalDropped(string Id, string Signal, string Cause) : WorkflowNotice;
+
 /// <summary>A worker has new leases, or is no longer registered.</summary>
 internal sealed record WorkerChanged(long Worker) : WorkflowNotice;
 

@@ -27,6 +27,9 @@ internal sealed record WorkflowInfo(
     /// <summary>The steps after a cancel. Null unless it was canceled, and the query asks for this one instance's waits.</summary>
     public IReadOnlyList<string>? AfterCancel { get; init; }
 
+    /// <summary>The signals that it had not taken at its end. Null if there are none, or the query asks for no payloads.</summary>
+    public IReadOnlyList<string>? DroppedSignals { get; init; }
+
     /// <summary>The most serious first. Empty unless the query asks for waits.</summary>
     public IReadOnlyList<Wait> Waits { get; init; } = [];
 

@@ -54,6 +54,15 @@ internal static class WorkflowTags
     /// <summary>On a look: the version of the stream that it has seen.</summary>
     public const string Seen = "actorcluster.seen-version";
 
+    /// <summary>On a wait's first look: see <see cref="Dispatch.AwaitedStream.Ticket"/>.</summary>
+    public const string Ticket = "actorcluster.ticket";
+
+    /// <summary>On a look: a character for each other wait of its request, which is "1" if no state has met that wait.</summary>
+    public const string Unmet = "actorcluster.unmet";
+
+    /// <summary>On an instance's end, before the name of a signal: how many of those its code has not taken.</summary>
+    public const string DroppedPrefix = "actorcluster.dropped:";
+
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";
 
@@ -87,6 +96,7 @@ internal static class WorkflowTags
     public static WorkflowEvent InHub(this WorkflowEvent message, string hub) =>
         hub == "" ? message : message with { Tags = new Dictionary<string, string> { [Hub] = hub } };
 
-    private static long? NumberIn(WorkflowEvent item, string tag) =>
+    /// <summary>Null if the tag is missing, or no natural number.</summary>
+    public static long? NumberIn(this WorkflowEvent item, string tag) =>
         long.TryParse(item.Tag(tag), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

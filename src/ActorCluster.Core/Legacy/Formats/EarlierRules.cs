@@ -100,6 +100,18 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>The request IDs of a stream are not indexed, and a forgetting keeps only those of its last 1,000 events.</summary>
     public bool OmitsRequestIndex => agreedFormat < LogFormat.SafeRules;
 
+    /// <summary>A wait for a state keeps no version and shares no look, and a look counts although its stream was erased since.</summary>
+    public bool TestsOnlyCurrentStates => agreedFormat < LogFormat.SafeRules;
+
+    /// <summary>A topic's first event wakes a wait for a state only if its writer has expected a version.</summary>
+    public bool MissesFirstEvents => agreedFormat < LogFormat.SafeRules;
+
+    /// <summary>The rules keep no trace of a signal that an instance's end or an entity's exception drops.</summary>
+    public bool OverlooksDroppedSignals => agreedFormat < LogFormat.SafeRules;
+
+    /// <summary>A change of a schedule's times drops the occurrences that are due.</summary>
+    public bool DropsWaitingRuns => agreedFormat < LogFormat.SafeRules;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -25,7 +25,7 @@ internal static class WorkflowChangeCommands
     private static readonly Option<int?> TaskId = new("--task") { Description = "One activity, by the number that 'show' prints" };
     private static readonly Option<string?> Activity = new("--activity") { Description = "All open activities with this name" };
     private static readonly Option<string?> Result =
-        new("--result") { Description = "The activity's result, JSON. Without it, the workflow reads false, 0 or null" };
+        new("--result") { Description = "The activity's result, JSON; null if the workflow reads none" };
 
     public static IEnumerable<Command> Create() =>
     [

@@ -52,6 +52,7 @@ internal static class WorkflowViews
                 ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("task hub", found.TaskHub),
                 ("status", StatusOf(found)), ("problem", ProblemOf(found)), .. FieldsOf(waits), ("", More(found, waits.Count)),
                 .. (found.AfterCancel ?? []).Select((step, place) => (place == 0 ? "canceled" : "", (string?)step)),
+                .. (found.DroppedSignals ?? []).Select(signal => ("dropped", (string?)$"the signal {signal}")),
                 ("custom", found.CustomStatus), ("parent", found.Parent),
                 ("tags", found.Tags is { } tags ? string.Join(", ", tags.Select(tag => $"{tag.Key}={tag.Value}")) : null),
                 ("created", $"{found.CreatedAt:u}"), ("updated", $"{found.UpdatedAt:u}"),
@@ -91,7 +92,7 @@ internal static class WorkflowViews
             [
                 ("id", found.Id), ("updated", $"{found.UpdatedAt:u}"), ("messages", $"{found.Backlog}"),
                 ("locked by", found.LockedBy ?? (found.IsLocked ? "another instance" : null)), .. FieldsOf(found.Waits),
-                ("state", found.State),
+                ("dropped", found.DroppedSignal is { } signal ? $"the signal {signal}" : null), ("state", found.State),
             ]));
         });
     }

@@ -45,7 +45,9 @@ internal sealed class StepCommits(
             action = action with { Data = input, Tags = TagsOf(action, step) };
             if (step.HasRefusal || step.HasProblem)
             {
-                return step.HasRefusal ? Failed(ErrorCodes.Refused, step.Refusal) : Failed(ErrorCodes.Invalid, step.Problem);
+                return step.HasRefusal
+                    ? action with { Failure = ProtocolValues.FailureOfStep(wire, ErrorCodes.Refused, step.Refusal) }
+                    : Failed(ErrorCodes.Invalid, step.Problem);
             }
 
             var commit = step.Commit ?? new();

@@ -26,6 +26,9 @@ internal sealed class EventsFeature : ServedFeature
         var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, time, replica.System.Log, faults));
         scope.OnStop(signals.Close);
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
+        var keys = replica.Services.Add(new KeySubscriptions(replica, topics, time));
+        keys.Start(replica.Background);
+        scope.OnStop(keys.Stop);
         replica.PeerCalls.Answer(StreamClaims.Question, replica.Services.Add(new StreamClaims(replica.PeerCalls, time)).Note);
 
         var kafka = replica.Services.Add(new KafkaUpkeep(replica, topics.Calls, replica.View, settings.Kafka, replica.Time));
@@ -78,7 +81,8 @@ internal sealed class EventsFeature : ServedFeature
 
     private static TopicsService ServiceOf(Replica replica) => new(
         replica.TopicService, replica.Services.Get<StreamClaims>(), replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers,
-        replica.Settings.Events, new EarlierRequestSearch(replica, replica.TopicService.Calls, replica.Formats));
+        replica.Settings.Events, new EarlierRequestSearch(replica, replica.TopicService.Calls, replica.Formats),
+        replica.Services.Get<KeySubscriptions>());
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 

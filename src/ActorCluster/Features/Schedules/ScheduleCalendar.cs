@@ -22,6 +22,9 @@ internal sealed class ScheduleCalendar
     /// <summary>Whether the expression fires in both passes of a repeated hour.</summary>
     private readonly bool _isPeriodic;
 
+    /// <summary>The earlier times, and the moment at which these have replaced them; null for none.</summary>
+    private (ScheduleCalendar Calendar, long UntilUnixMs)? _replaced;
+
     /// <exception cref="FormatException">The expression is invalid, or this node does not know the zone.</exception>
     public ScheduleCalendar(ScheduleTiming timing)
     {
@@ -31,9 +34,27 @@ internal sealed class ScheduleCalendar
         _isPeriodic = _cron is not null && IsPeriodic(CronText.FieldsOf(timing.Cron));
     }
 
+    /// <summary>The times of a stored schedule, with the occurrences that were due when its times changed.</summary>
+    /// <exception cref="FormatException">This node does not know a zone.</exception>
+    public static ScheduleCalendar Of(StoredSchedule schedule)
+    {
+        (ScheduleCalendar, long)? earlier = null;
+        foreach (var (timing, untilUnixMs) in schedule.Replaced)
+        {
+            earlier = (new(timing) { _replaced = earlier }, untilUnixMs);
+        }
+
+        return new(schedule.Spec.Timing) { _replaced = earlier };
+    }
+
     /// <summary>The first occurrence after a time; null if there is none.</summary>
     public long? NextAfter(long unixMs)
     {
+        if (_replaced is var (earlier, untilUnixMs) && unixMs < untilUnixMs)
+        {
+            return earlier.NextAfter(unixMs) is { } waiting && waiting <= untilUnixMs ? waiting : NextAfter(untilUnixMs);
+        }
+
         var (after, every, start) = (Math.Max(unixMs, _timing.StartUnixMs - 1), _timing.EveryMs, _timing.StartUnixMs);
         var next = after >= LatestUnixMs ? null
             : _cron is not null ? NextInZone(after)

@@ -67,7 +67,7 @@ internal sealed class ScheduleRunner(
             && await actions.IsRunningAsync(schedule.Spec.Action.Kind, schedule.LastRunId, cancellation);
         try
         {
-            return new SchedulePlanner(schedule, new ScheduleCalendar(schedule.Spec.Timing).NextAfter, NowUnixMs).Plan(isRunning);
+            return new SchedulePlanner(schedule, ScheduleCalendar.Of(schedule).NextAfter, NowUnixMs).Plan(isRunning);
         }
         catch (FormatException unknownZone)
         {

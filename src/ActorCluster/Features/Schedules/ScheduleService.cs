@@ -1,3 +1,4 @@
+using ActorCluster.Client.Schedules;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -10,6 +11,11 @@ internal sealed class ScheduleService(IReplica replica, ScheduleActions actions,
     public async Task<StoredSchedule> PutAsync(PutSchedule put, CancellationToken cancellation)
     {
         RefusalOf(put)?.EnsureSuccess();
+        if (CronText.AmbiguityOf(put.Spec.Timing.Cron) is { } ambiguity && !await HasSameCronAsync(put, cancellation))
+        {
+            Failures.Invalid($"schedule '{put.Name}': {ambiguity}").EnsureSuccess();
+        }
+
         return (await ChangeAsync(put, cancellation))!;
     }
 
@@ -29,6 +35,13 @@ internal sealed class ScheduleService(IReplica replica, ScheduleActions actions,
         var trigger = new TriggerSchedule(schedule.Name, run.Detail);
         (await actions.FireAsync(trigger, schedule.Spec.Action, run, user, cancellation)).EnsureSuccess();
         return run.Detail;
+    }
+
+    /// <summary>A stored expression keeps its meaning, and a host of the previous release puts it again at each start.</summary>
+    private async Task<bool> HasSameCronAsync(PutSchedule put, CancellationToken cancellation)
+    {
+        var answer = await replica.ReadAsync(new ScheduleQuery(put.Name), Consistency.Linearizable, cancellation);
+        return answer.Result is FoundSchedules { Schedules: [var stored] } && stored.Spec.Timing.Cron == put.Spec.Timing.Cron;
     }
 
     private Answer? RefusalOf(PutSchedule put)

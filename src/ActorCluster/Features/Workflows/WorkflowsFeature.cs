@@ -32,6 +32,14 @@ internal sealed class WorkflowsFeature : ServedFeature
             workflows, held, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
+        var dropped = new DroppedSignalLog(replica.System.Log, replica.Time);
+        replica.Background.On<Core.Workflows.SignalDropped>(signal =>
+        {
+            if (replica.View.Member.LeaderRules is not null)
+            {
+                dropped.Warn(signal);
+            }
+        });
         var circuits = new DeclaredCircuits(workflows, replica.Breakers);
         circuits.Start(replica.Background);
         replica.Scope.OnStop(circuits.Stop);

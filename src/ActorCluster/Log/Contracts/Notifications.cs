@@ -9,6 +9,9 @@ namespace ActorCluster.Machine;
 /// </summary>
 internal sealed record TopicAdvanced(string Topic, long LastOffset);
 
+/// <summary>Published once for each applied batch: streams with these keys have new events. Null stands for any key.</summary>
+internal sealed record StreamsAdvanced(IReadOnlyList<string?> Keys);
+
 /// <summary>Published on the system's event stream, once for each applied batch: a saga was started or has changed.</summary>
 internal sealed record SagaTouched(string Id)
 {

@@ -10,6 +10,7 @@ internal sealed class BatchNotifier(EventStream stream)
 {
     private readonly Dictionary<string, long> _topics = [];
     private readonly Dictionary<string, Term> _sagas = [];
+    private readonly List<string?> _streamKeys = [];
 
     /// <param name="changes">The topics and sagas that have changed.</param>
     /// <param name="term">The term of the entry that changed them; the default if that is unknown.</param>
@@ -20,6 +21,7 @@ internal sealed class BatchNotifier(EventStream stream)
             _topics[topic.Topic] = topic.Last.Value;
         }
 
+        _streamKeys.AddRange(changes.StreamKeys);
         foreach (var saga in changes.Sagas)
         {
             _sagas[saga] = term;
@@ -36,6 +38,12 @@ internal sealed class BatchNotifier(EventStream stream)
         foreach (var (topic, last) in _topics)
         {
             stream.Publish(new TopicAdvanced(topic, last));
+        }
+
+        if (_streamKeys.Count > 0)
+        {
+            stream.Publish(new StreamsAdvanced([.. _streamKeys]));
+            _streamKeys.Clear();
         }
 
         foreach (var (saga, term) in _sagas)

@@ -66,6 +66,48 @@ public sealed class WatchTests : ProductHost
             TopicStream<long>.OpenAsync(node, new() { Topic = "products", FromOffset = first, Key = "cup" }, each => each.Offset, default);
     }
 
+    [Fact]
+    public async Task A_request_waits_for_a_state_that_does_not_last()
+    {
+        var hasLooked = new TaskCompletionSource();
+        var waiting = Products.WaitUntilAsync("cup", cup => !hasLooked.TrySetResult() && cup?.Left >= 3, TimeSpan.FromHours(1));
+        await hasLooked.Task;
+
+        await Products.UpdateAsync("cup", _ => [new Stocked(1), new Stocked(2), new Stocked(4)]);
+
+        Assert.Equal((2, 3), ((await waiting)!.Version, (await waiting)!.State!.Left));
+    }
+
+    [Fact]
+    public async Task A_wait_tests_the_current_state_in_any_case_and_tells_a_timeout_from_a_cancellation()
+    {
+        await Products.UpdateAsync("cup", Product.Add(1));
+        using var stop = new CancellationTokenSource();
+        var canceled = Products.WaitUntilAsync("cup", _ => false, Timeout.InfiniteTimeSpan, stop.Token);
+
+        Assert.NotNull(await Products.WaitUntilAsync("cup", cup => cup is not null, TimeSpan.Zero));
+        Assert.Null(await Products.WaitUntilAsync("cup", cup => cup is null, TimeSpan.Zero));
+        Assert.Null(await Products.WaitUntilAsync(Guid.NewGuid(), cup => cup is not null, TimeSpan.FromMilliseconds(50)));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
+    }
+
+    [Fact]
+    public async Task A_watch_goes_on_after_the_deletion_of_its_topic()
+    {
+        await Products.UpdateAsync("cup", Product.Add(5));
+        await using var watch = Products.WatchAsync("cup").GetAsyncEnumerator();
+        await NextAsync(watch);
+        await Products.UpdateAsync("cup", Product.Add(1));
+        await NextAsync(watch);
+
+        await Products.UpdateAsync("plate", Product.Add(1));
+        await Cluster.Topics.DeleteAsync("products");
+        await Products.UpdateAsync("cup", Product.Add(2));
+
+        Assert.Equal((1, 2), await NextAsync(watch));
+    }
+
     private static async Task<(long Version, int? Left)> NextAsync(IAsyncEnumerator<LoadedStream<Product?>> watch)
     {
         Assert.True(await watch.MoveNextAsync());

@@ -21,6 +21,9 @@ internal static class StateWaitRig
     public static WorkflowEvent Look(int task, long version, string? result = null) =>
         new(Kind.Looked) { TaskId = task, Data = result, Tags = new Dictionary<string, string> { [WorkflowTags.Seen] = $"{version}" } };
 
+    public static WorkflowEvent WithTag(this WorkflowEvent look, string tag, object value) =>
+        look with { Tags = new Dictionary<string, string>(look.Tags!) { [tag] = $"{value}" } };
+
     public static Publish AppendOf(string key, string data = "1") =>
         new(Topic, [new NewEvent("changed", key, Encoding.UTF8.GetBytes(data))]) { ExpectedVersions = [new(key, KeyVersionCheck.Any)] };
 
@@ -44,7 +47,7 @@ internal static class StateWaitRig
         return entries;
     }
 
-    /// <summary>The rows of <see cref="StreamWatches"/>, apart from its totals.</summary>
+    /// <summary>The rows of <see cref="StreamWatches"/>, apart from its totals, and those of shared looks.</summary>
     public static int WatchRows(this WorkflowRig rig) =>
-        Enumerable.Range(217, 3).Sum(table => rig.State.Context.Store.Rows(new Table((byte)table), [0], []).Count());
+        Enumerable.Range(217, 3).Append(191).Sum(table => rig.State.Context.Store.Rows(new Table((byte)table), [0], []).Count());
 }

@@ -18,11 +18,14 @@ public enum WaitBug
     ChangeAfterLookIsMissed,
     DeadlineNeedsNoLook,
     ErasureWakesNothing,
+    OnlyTheCurrentStateIsTested,
+    SharedLookPassesAll,
 }
 
 /// <summary>
 /// Workflows wait for states while writers change those. A stream's state is its last event's number. An instance runs three rounds of two
-/// waits, which its ID decides. A worker's look and its response are separate steps, so anything can happen between them.
+/// waits, which its ID decides. A worker's look and its response are separate steps, so anything can happen between them. The
+/// worker holds the conditions that it has found unmet, and loses some.
 /// </summary>
 internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
 {
@@ -39,6 +42,16 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
     private readonly Rng _rng = new(seed);
     private readonly Dictionary<string, int?> _states = Keys.ToDictionary(key => key, _ => (int?)null);
     private readonly List<string> _ids = [];
+
+    /// <summary>Each stream's states by their versions, since its last erasure.</summary>
+    private readonly Dictionary<string, List<(long Version, int? State)>> _kept =
+        Keys.ToDictionary(key => key, _ => new List<(long, int?)> { (0, null) });
+
+    /// <summary>The version of each wait's latest first look.</summary>
+    private readonly Dictionary<(string Id, int Task), long> _began = [];
+
+    /// <summary>The targets by their tickets.</summary>
+    private readonly Dictionary<long, int?> _held = [];
     private readonly Dictionary<WorkToken, WorkflowEvent[]> _unsent = [];
 
     /// <summary>The waits that a look after their deadline has found unmet.</summary>
@@ -49,6 +62,11 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
     public int OvertakenLooks { get; private set; }
 
     public int Timeouts { get; private set; }
+
+    /// <summary>How many waits have been spared a turn.</summary>
+    public int SharedLooks { get; private set; }
+
+    private bool HasSharedLook => _rig.State.Context.Open<WorkflowStore>().StateWaits.DueUnixMs != long.MaxValue;
 
     public void Run()
     {
@@ -143,6 +161,9 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         {
             _rig.Apply(new EraseStream(Topic, key));
         }
+
+        _kept[key].RemoveAll(_ => state is null);
+        _kept[key].Add((_rig.VersionOf(key), state));
     }
 
     private void Advance()
@@ -177,7 +198,7 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         else
         {
             var added = open.Count == 0 ? Enumerable.Range(begun.Count, 2).Select(task => WaitOf(turn, task)).ToList() : [];
-            _unsent[turn.Token] = [.. added, .. due.Concat(added).Select(wait => LookAt(turn.Id, wait))];
+            _unsent[turn.Token] = [.. added, .. due.Concat(added).Select(wait => LookAt(turn, wait))];
         }
     }
 
@@ -187,17 +208,38 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         return Wait(task, key, timeoutMs == 0 ? 0 : turn.New[0].AtUnixMs + timeoutMs);
     }
 
-    private WorkflowEvent LookAt(string id, WorkflowEvent wait)
+    private WorkflowEvent LookAt(LeasedItem turn, WorkflowEvent wait)
     {
-        var (key, target, _) = PlanOf(id, wait.TaskId);
-        var isMet = _states[key] == target;
-        if (!isMet && wait.DeadlineUnixMs() is > 0 and var deadline && deadline <= _rig.NowUnixMs)
+        var (key, target, _) = PlanOf(turn.Id, wait.TaskId);
+        var request = turn.New.Where(each => each.Kind == Kind.LookDue && each.TaskId == wait.TaskId).MaxBy(each => each.Tags is not null);
+        long[][] seen = [.. request?.Data?.Split(' ').Select(pair => Array.ConvertAll(pair.Split(':'), long.Parse)) ?? []];
+        var version = _rig.VersionOf(key);
+        var ticket = request is null ? _rng.Between(1, int.MaxValue - 1) : seen[0][0];
+        var isMet = WasMet(key, target, request is null ? version : seen[0][1]);
+        if (request is null)
         {
-            _unmetAfterDeadline.Add((id, wait.TaskId));
+            _began[(turn.Id, wait.TaskId)] = version;
         }
 
-        return Look(wait.TaskId, _rig.VersionOf(key), isMet ? "met" : null) with { Target = key };
+        if (!isMet && wait.DeadlineUnixMs() is > 0 and var deadline && deadline <= _rig.NowUnixMs)
+        {
+            _unmetAfterDeadline.Add((turn.Id, wait.TaskId));
+        }
+
+        if (_rng.Between(0, 4) > 0)
+        {
+            _held[ticket] = target;
+        }
+
+        var unmet = string.Concat(seen.Skip(1).Select(other =>
+            bug == WaitBug.SharedLookPassesAll || (_held.TryGetValue(other[0], out var held) && !WasMet(key, held, other[1])) ? '1' : '0'));
+        SharedLooks += unmet.Count(each => each == '1');
+        var look = Look(wait.TaskId, version, isMet ? "met" : null) with { Target = key };
+        return look.WithTag(WorkflowTags.Ticket, ticket).WithTag(WorkflowTags.Unmet, unmet);
     }
+
+    private bool WasMet(string key, int? target, long seen) => _states[key] == target
+        || (bug != WaitBug.OnlyTheCurrentStateIsTested && _kept[key].Exists(each => each.Version > seen && each.State == target));
 
     private void Respond(WorkToken token)
     {
@@ -206,7 +248,7 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         if (bug == WaitBug.ChangeAfterLookIsMissed)
         {
             response = Array.ConvertAll(
-                response!, each => each.Kind == Kind.Looked ? Look(each.TaskId, _rig.VersionOf(each.Target!), each.Data) : each);
+                response!, each => each.Kind == Kind.Looked ? each.WithTag(WorkflowTags.Seen, _rig.VersionOf(each.Target!)) : each);
         }
 
         // The token is stale if its worker was lost, or its instance was suspended or terminated.
@@ -217,7 +259,8 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
     private void Settle()
     {
         _ids.ForEach(id => _rig.Do(new ResumeWorkflow(id, null)));
-        for (var round = 0; _unsent.Count > 0 || _rig.HasWorkDue() || _ids.Exists(id => _rig.Item(id) is not null); round++)
+        bool IsBusy() => _unsent.Count > 0 || _rig.HasWorkDue() || HasSharedLook || _ids.Exists(id => _rig.Item(id) is not null);
+        for (var round = 0; IsBusy(); round++)
         {
             Assert.True(round < 1000, $"seed {seed}: looks never end");
             _rig.NowUnixMs += _unsent.Count + Untaken().Count == 0 ? 100 : 0;
@@ -233,6 +276,8 @@ internal sealed class StateWaitSimulation(ulong seed, WaitBug bug)
         {
             var (key, target, timeoutMs) = PlanOf(id, wait.Key.TaskId);
             Assert.True(_states[key] != target, $"seed {seed}: a wake-up is lost: wait {wait.Key.TaskId} of {id} is met, and still open");
+            var hasPassed = _kept[key].Exists(each => each.Version >= _began[(id, wait.Key.TaskId)] && each.State == target);
+            Assert.False(hasPassed, $"seed {seed}: a state is missed: wait {wait.Key.TaskId} of {id} was met, and is still open");
             Assert.True(timeoutMs == 0 || wait.Number > _rig.NowUnixMs, $"seed {seed}: a wait of {id} outlasts its deadline");
         }
     }

@@ -37,13 +37,13 @@ public sealed class BankOutagePageTests(Chromium browser) : IClassFixture<Chromi
 
         await page.GotoAsync($"http://{node.Http}/#/workflow?id=payment-30");
         await page.PushAsync("Skip…");
-        await page.ShowsAsync("The workflow gets no result. Its code reads that as false", "dialog");
+        await page.ShowsAsync("State the result that the workflow gets", "dialog");
         await page.GetByLabel("Result").FillAsync("true");
         await page.ShowsAsync("The workflow gets the result true", "dialog");
         await browser.ClosePagesAsync();
 
         var skipped = await node.RunAsync("workflow", "skip", "payment-20", "--activity", "Charge");
-        Assert.Contains("it gets no result, which its code reads as false, 0 or null", skipped.Output);
+        Assert.Contains("activity 'Charge' needs a result to be skipped", skipped.Error);
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
     }
 

@@ -46,7 +46,8 @@ public sealed class EventServicesTests : PatientTestKit
     {
         var claims = new StreamClaims(peers: null!, TimeProvider.System);
         var grpc = new TopicsService(
-            _topics, claims, _bench.View, _bench.View.Auth, _bench.Gate, _bench.Memory, _bench.Settings.Events, earlierRequests: null!);
+            _topics, claims, _bench.View, _bench.View.Auth, _bench.Gate, _bench.Memory, _bench.Settings.Events, earlierRequests: null!,
+            keys: null!);
         var groups = new GroupsApi(_bench, _topics, _bench.Group, _bench.Gate, _bench.Settings.Events, TimeProvider.System);
         var poll = new P.ReceiveRequest { Topic = "orders", Group = "billing", Member = "m", Credit = 1, Create = true, WaitMs = 30_000 };
         var receiving = grpc.ReceiveAsync(new(poll), _bench.Call().Unary).AsTask();

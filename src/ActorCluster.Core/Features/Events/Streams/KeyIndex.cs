@@ -65,6 +65,28 @@ internal sealed class KeyIndex(Topic topic)
         return null;
     }
 
+    /// <summary>
+    /// Call it before an event enters the topic. A wait for a state has found the topic empty, and needs the index whoever writes the first
+    /// event. If the topic cannot have one, the wait's next look reports that.
+    /// </summary>
+    public void ServeWatchers(bool isTransactional = false)
+    {
+        if (topic.Options.IndexByKey || topic.Log.First <= topic.Log.Last || topic.Store.Earlier.MissesFirstEvents
+            || !topic.Store.Watches.HasWatchersIn(topic.Name))
+        {
+            return;
+        }
+
+        if (IsUnused && !isTransactional)
+        {
+            topic.Configure(topic.Options with { IndexByKey = true });
+        }
+        else
+        {
+            topic.Store.Watches.NoteChange(topic.Name);
+        }
+    }
+
     public void Appended(Event added)
     {
         if (topic.Options.IndexByKey && IndexedThrough == added.Offset.Value - 1)
@@ -204,7 +226,8 @@ internal sealed class KeyIndex(Topic topic)
             Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened, EventTables.ErasureFeed];
             Array.ForEach(all, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
-            topic.Store.Watches.NoteDeletion(topic.Name);
+            topic.Store.Watches.NoteChange(topic.Name);
+            topic.Store.AdvancedKeys.Add(null);
         }
     }
 
@@ -269,6 +292,7 @@ internal sealed class KeyIndex(Topic topic)
         IndexedThrough = added.Offset.Value;
         AddTo(Store, added);
         topic.Store.Watches.NoteChange(topic.Name, added.Key);
+        topic.Store.AdvancedKeys.Add(added.Key);
     }
 
     private void AddTo(IStore rows, Event added)

@@ -85,7 +85,10 @@ internal sealed class StreamWatches(IStore store)
         }
     }
 
-    public void NoteDeletion(string topic)
+    public bool HasWatchersIn(string topic) => Current.OpenRounds > 0 && store.RowsWithPrefix(OpenRounds, new StoreKey().Text(topic)).Any();
+
+    /// <summary>All streams of the topic have changed.</summary>
+    public void NoteChange(string topic)
     {
         if (Current.OpenRounds > 0)
         {

@@ -13,6 +13,7 @@ internal sealed partial class Topic
             Configure(Options with { IndexByKey = true });
         }
 
+        Keys.ServeWatchers(isTransactional: publish.Transaction is not null);
         if (publish is { Transaction: { } producer, Partition: { } target })
         {
             Transactions.Add(producer, target, publish.Events.Count);
@@ -36,6 +37,7 @@ internal sealed partial class Topic
     public long Append(NewEvent added, TraceContext? trace, long nowUnixMs)
     {
         Exists = true;
+        Keys.ServeWatchers();
         var stored = added.StoredAt(Log.Last + 1, nowUnixMs, trace);
         Log.Append(stored);
         Keys.Appended(stored);

@@ -91,12 +91,21 @@ internal sealed record AwaitedStream(string Topic, string Key)
 {
     /// <summary>The last round of <see cref="Events.Streams.StreamWatches"/> in which the wait has watched it; 0 for none.</summary>
     public long Round { get; init; }
+
+    /// <summary>
+    /// The random number under which workers may hold the wait's condition. 0 for a wait that has begun without one, and tests only the
+    /// state that each look finds.
+    /// </summary>
+    public long Ticket { get; init; }
+
+    /// <summary>With a ticket: the states up to this version have been tested, or came before the wait.</summary>
+    public long Seen { get; init; }
 }
 
 /// <summary>Something that an instance or an entity waits for.</summary>
 /// <param name="Key">Identifies the item.</param>
 /// <param name="Kind">What it is.</param>
-/// <param name="Name">The name that workers filter by, or a child's ID.</param>
+/// <param name="Name">The name that workers filter by, a child's ID, or the workflow of a wait that has a ticket.</param>
 /// <param name="Version">Empty for none.</param>
 internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", string Version = "")
 {

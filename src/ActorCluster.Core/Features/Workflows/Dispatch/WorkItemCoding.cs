@@ -26,7 +26,8 @@ internal static class WorkItemCoding
         item = item.Kind == WorkKind.Wait ? item with { Stream = new(reader.Text(), reader.Text()) { Round = reader.Number() } } : item;
         item = reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
         item = reader.IsAtEnd ? item : ReadRareFields(item, ref reader);
-        return reader.IsAtEnd ? item : item with { IsRetry = reader.Flag(), MayFallBack = reader.Flag() };
+        item = reader.IsAtEnd ? item : item with { IsRetry = reader.Flag(), MayFallBack = reader.Flag() };
+        return reader.IsAtEnd ? item : item with { Stream = item.Stream! with { Ticket = reader.Number(), Seen = reader.Number() } };
     }
 
     public static ReadOnlyMemory<byte> Encode(WorkItem item)
@@ -51,10 +52,15 @@ internal static class WorkItemCoding
         WriteOptionalFields(writer, item);
         var rareFrom = writer.Length;
         WriteRareFields(writer, item);
-        if (item.IsRetry || item.MayFallBack)
+        if (item.IsRetry || item.MayFallBack || item.Stream is { Ticket: > 0 })
         {
             writer.Flag(item.IsRetry);
             writer.Flag(item.MayFallBack);
+        }
+
+        if (item.Stream is { Ticket: > 0 } watched)
+        {
+            writer.Numbers(watched.Ticket, watched.Seen);
         }
 
         // Each unset field is one zero byte.

@@ -57,6 +57,7 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
             HistoryBytes = instance.History.Bytes,
             Tags = start.Tags,
             Failure = end?.Failure,
+            DroppedSignals = withPayloads ? Rules.DroppedSignals.Describe(end) : null,
             Input = withPayloads ? start.Data : null,
             Output = withPayloads ? end?.Data : null,
             CustomStatus = withPayloads && instance.CustomStatusHash != 0 ? rows.Payload(id, PayloadSlot.CustomStatus)!.Data : null,

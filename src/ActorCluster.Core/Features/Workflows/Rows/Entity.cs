@@ -2,6 +2,9 @@ using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows.Rows;
 
+/// <summary>How many signals an entity has dropped because their operations threw, and the latest of them.</summary>
+internal sealed record FailedSignals(long Count, long AtUnixMs, string Operation, string Cause);
+
 /// <summary>The row of an entity. It exists while the entity has a state, a lock or messages.</summary>
 internal sealed class Entity(string id)
 {
@@ -15,6 +18,9 @@ internal sealed class Entity(string id)
 
     /// <summary>How many more operations run one at a time, to find the one whose result was refused in a batch.</summary>
     public long SingleOperations { get; set; }
+
+    /// <summary>Null if there are none.</summary>
+    public FailedSignals? Dropped { get; set; }
 
     public Mailbox Inbox { get; } = new(id, 0);
 
@@ -37,6 +43,7 @@ internal sealed class Entity(string id)
         };
         entity.Inbox.Read(ref reader);
         entity.HolderInbox.Read(ref reader);
+        entity.Dropped = reader.IsAtEnd ? null : new(reader.Number(), reader.Number(), reader.Text(), reader.Text());
         return entity;
     }
 
@@ -51,6 +58,13 @@ internal sealed class Entity(string id)
         writer.Optional(LockedBy, EventCoding.WriteSender);
         Inbox.Write(writer);
         HolderInbox.Write(writer);
+        if (Dropped is { } dropped)
+        {
+            writer.Numbers(dropped.Count, dropped.AtUnixMs);
+            writer.Text(dropped.Operation);
+            writer.Text(dropped.Cause);
+        }
+
         return writer.Written;
     }
 }

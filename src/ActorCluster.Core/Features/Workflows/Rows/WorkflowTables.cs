@@ -101,6 +101,9 @@ internal static class WorkflowTables
     /// <summary>The empty key → how far retention has come.</summary>
     public static readonly Table Sweeps = new(238);
 
+    /// <summary>Timeout and number → the keys of the waits that await a <see cref="Rules.SharedLooks">shared look</see>.</summary>
+    public static readonly Table SharedLooks = new(191);
+
     /// <summary>The tables that can have inputs, results and errors.</summary>
     public static IEnumerable<Table> WithUsersData => [Instances, Payloads, Histories, Mailboxes, Work, Parts];
 

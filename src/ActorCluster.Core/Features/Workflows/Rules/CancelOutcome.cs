@@ -16,9 +16,10 @@ internal class CancelOutcome(WorkflowStore workflows)
     /// <param name="ofCode">The end that its code has asked for; null if the code waits for nothing that can end.</param>
     public void End(Instance instance, WorkflowEvent? ofCode)
     {
+        var dropped = workflows.Context.Earlier.OverlooksDroppedSignals ? null : DroppedSignals.Among(ofCode?.Tags);
         var end = ofCode is { Kind: WorkflowEventKind.Ended, Status: not WorkflowStatus.Failed }
             ? ofCode
-            : Cancellation.EndOf(instance, ofCode?.Failure);
+            : Cancellation.EndOf(instance, ofCode?.Failure) with { Tags = dropped };
         if (ErrorOf(instance, ofCode?.Failure) is { } error)
         {
             var problem = $"the cleanup has failed: {error}";

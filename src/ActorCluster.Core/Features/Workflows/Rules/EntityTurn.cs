@@ -30,6 +30,15 @@ internal class EntityTurn(WorkflowStore workflows, WorkItem turn)
             return;
         }
 
+        var requests = results.Exists(result => result.Failure is not null) ? Mailbox.Peek(workflows.Store) : [];
+        foreach (var (result, request) in results.Zip(requests))
+        {
+            if (request.Kind == WorkflowEventKind.EntitySignaled && result.Failure is { } thrown)
+            {
+                DroppedSignals.NoteFailed(workflows, _entity, request, thrown);
+            }
+        }
+
         Finish(results);
         var state = response.LastOrDefault(each => each is { Kind: WorkflowEventKind.EntityState, Data: not null });
         workflows.Store.SetPayload(_entity.Id, PayloadSlot.EntityState, state);

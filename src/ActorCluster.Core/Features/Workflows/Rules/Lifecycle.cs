@@ -86,7 +86,7 @@ internal class Lifecycle(WorkflowStore workflows)
     public void End(Instance instance, WorkflowEvent end)
     {
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
-        end = end with { AtUnixMs = now, TaskId = WorkflowEvent.NoTask };
+        end = DroppedSignals.AddUnread(workflows, instance, end) with { AtUnixMs = now, TaskId = WorkflowEvent.NoTask };
         (instance.Status, instance.EndedUnixMs, instance.UpdatedUnixMs) = (end.Status, now, now);
         instance.History.Append(store, [end]);
         store.SetPayload(instance.Id, PayloadSlot.End, end);

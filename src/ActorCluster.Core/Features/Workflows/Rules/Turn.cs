@@ -292,7 +292,11 @@ internal class Turn(WorkflowStore workflows, Instance instance)
                 response.CarriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
                 break;
             case WorkflowEventKind.EventSent:
-                workflows.Inboxes.Raise(action.Target!, action.Name, action.Data);
+                if (!workflows.Inboxes.Raise(action.Target!, action.Name, action.Data))
+                {
+                    DroppedSignals.NoteUndelivered(workflows, instance, action);
+                }
+
                 break;
             case WorkflowEventKind.LockRequested:
                 // All requests take their entities in the same order, so they cannot deadlock.

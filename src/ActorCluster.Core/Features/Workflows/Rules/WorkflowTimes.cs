@@ -12,7 +12,7 @@ internal static class WorkflowTimes
     private const int TimersPerEntry = 1000;
 
     public static long DueUnixMs(WorkflowStore workflows, long keepEndedMs) => Math.Min(
-        workflows.Blocked.IsWaking || workflows.StateWaits.IsWaking || workflows.Index.IsBehind ? 0 : workflows.Work.DueUnixMs,
+        workflows.Blocked.IsWaking || workflows.Index.IsBehind ? 0 : Math.Min(workflows.StateWaits.DueUnixMs, workflows.Work.DueUnixMs),
         workflows.Retention.DueUnixMs(keepEndedMs));
 
     /// <summary>Returns how many timers, leases, blocked turns, waits and ended instances were due.</summary>
@@ -60,6 +60,7 @@ internal static class WorkflowTimes
             workflows.Instances.Find(Encoding.UTF8.GetString(ended.Id))!.EndedUnixMs = shift.ToUnixMs;
         }
 
+        workflows.StateWaits.EndSharedLooks();
         workflows.Retention.Restart();
         workflows.Work.Limits.MoveBackTo(shift.ToUnixMs);
         workflows.Flush();

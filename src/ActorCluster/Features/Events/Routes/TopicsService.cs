@@ -21,7 +21,7 @@ namespace ActorCluster.Events.Routes;
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(
     TopicService topics, StreamClaims claims, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits,
-    EarlierRequestSearch earlierRequests)
+    EarlierRequestSearch earlierRequests, KeySubscriptions keys)
 {
     /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -225,9 +225,11 @@ internal class TopicsService(
         await pages.WriteAsync(new(), cancellation);
         using var memory = new SubscriberMemory(subscribers, context.GetHttpContext().Abort);
         List<long>? versions = request.TakesVersions ? [] : null;
-        var read = topics.PagesAsync(
-            request.Topic, from, request.FromOffset == 0, cancellation, memory,
-            request.TakesBatches && request.Key == "" ? ClientMessages.MaySendAsStored : null, versions);
+        Func<ReadOnlyMemory<byte>, bool>? takesBatch = request.TakesBatches ? ClientMessages.MaySendAsStored : null;
+        var skipsRemoved = request.FromOffset == 0;
+        var read = request.Key != ""
+            ? keys.PagesAsync(request.Topic, request.Key, from, skipsRemoved, memory, versions, cancellation)
+            : topics.PagesAsync(request.Topic, from, skipsRemoved, cancellation, memory, takesBatch, versions);
         await foreach (var page in read)
         {
             if (request.Key != "" && !page.Any(each => each.Key == request.Key))

@@ -33,7 +33,7 @@ internal static class ScheduleTranslation
         var (problem, times) = (OrNull(schedule.Problem), Array.Empty<DateTimeOffset>());
         try
         {
-            times = schedule.IsPaused ? [] : [.. new ScheduleCalendar(schedule.Spec.Timing).After(schedule.SettledUnixMs).Take(next)];
+            times = schedule.IsPaused ? [] : [.. ScheduleCalendar.Of(schedule).After(schedule.SettledUnixMs).Take(next)];
         }
         catch (FormatException unknownZone)
         {

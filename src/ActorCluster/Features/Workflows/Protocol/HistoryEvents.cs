@@ -33,6 +33,7 @@ internal static class HistoryEvents
                 {
                     var steps = item.New.Where(StateWaits.IsLookDue).Select(each => Value.ForNumber(each.TaskId));
                     wire.OrchestratorRequest.Properties[WorkerProtocol.DueLooks] = Value.ForList([.. steps]);
+                    wire.OrchestratorRequest.Properties[WorkerProtocol.SeenVersions] = SeenVersionsOf(item);
                 }
 
                 break;
@@ -74,6 +75,19 @@ internal static class HistoryEvents
             ?? OfLifecycle(item, instance) ?? OfTask(item) ?? OfEntity(item);
         (wire.EventId, wire.Timestamp) = (item.IsAction ? item.TaskId : WorkflowEvent.NoTask, TimeOf(item.AtUnixMs));
         return wire;
+    }
+
+    /// <summary>A wait has two requests if its deadline has passed meanwhile. Only one of them can list other waits.</summary>
+    private static Value SeenVersionsOf(LeasedItem turn)
+    {
+        var byWait = new Struct();
+        var requests = turn.New.Where(each => StateWaits.IsLookDue(each) && each.Data is not null);
+        foreach (var request in requests.OrderBy(each => each.Tags is not null))
+        {
+            byWait.Fields[$"{request.TaskId}"] = Value.ForString(request.Data);
+        }
+
+        return Value.ForStruct(byWait);
     }
 
     private static P.OrchestratorRequest TurnOf(LeasedItem item, P.OrchestrationInstance instance) => new()

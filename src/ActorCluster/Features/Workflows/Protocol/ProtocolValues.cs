@@ -1,3 +1,4 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -44,6 +45,18 @@ internal static class ProtocolValues
         IsNonRetriable = wire.IsNonRetriable,
         Details = new P.TaskFailureDetails { InnerFailure = wire.InnerFailure, Properties = { wire.Properties } }.ToByteArray(),
     };
+
+    /// <summary>The failure that a worker has asked for. The code sees no tags, so a refusal's base classes become a property.</summary>
+    public static WorkflowFailure FailureOfStep(P.ScheduleTaskAction step, string type, string message)
+    {
+        var details = new P.TaskFailureDetails();
+        if (step.Tags.TryGetValue(WorkerProtocol.BaseClasses, out var classes))
+        {
+            details.Properties[WorkerProtocol.BaseClasses] = Value.ForString(classes);
+        }
+
+        return WorkflowFailure.Permanent(type, message) with { Details = details.ToByteArray() };
+    }
 
     public static P.TaskFailureDetails? ToWire(WorkflowFailure? failure)
     {

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
 using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
@@ -86,7 +87,7 @@ internal static class WorkerActions
         }
 
         return wire.Tags.TryGetValue(WorkerProtocol.LookError, out var type)
-            ? look with { Failure = WorkflowFailure.Permanent(type, wire.Input ?? "") }
+            ? look with { Failure = FailureOfStep(wire, type, wire.Input ?? "") }
             : look with { Data = wire.Input };
     }
 
@@ -94,18 +95,29 @@ internal static class WorkerActions
     {
         P.OrchestrationStatus.ContinuedAsNew =>
             new(Kind.Continued) { Data = end.Result, Version = end.NewVersion, Tags = TagsOf(end.Tags) },
-        P.OrchestrationStatus.Completed => new(Kind.Ended) { Status = WorkflowStatus.Completed, Data = end.Result },
+        P.OrchestrationStatus.Completed => new(Kind.Ended) { Status = WorkflowStatus.Completed, Data = end.Result, Tags = KeptTagsOf(end) },
         P.OrchestrationStatus.Failed => new(Kind.Ended)
         {
             Status = WorkflowStatus.Failed,
             Data = end.Result,
             Failure = ProtocolValues.ToCore(end.FailureDetails),
-            Tags = end.Tags.ContainsKey(WorkflowTags.Ordinary) ? new Dictionary<string, string> { [WorkflowTags.Ordinary] = "true" } : null,
+            Tags = KeptTagsOf(end),
         },
         P.OrchestrationStatus.Terminated or P.OrchestrationStatus.Canceled =>
             new(Kind.Ended) { Status = WorkflowStatus.Terminated, Data = end.Result },
         _ => throw new FormatException($"a workflow cannot end as {end.OrchestrationStatus}"),
     };
+
+    private static Dictionary<string, string>? KeptTagsOf(P.CompleteOrchestrationAction end)
+    {
+        var tags = DroppedSignals.Among(end.Tags);
+        if (end.OrchestrationStatus == P.OrchestrationStatus.Failed && end.Tags.ContainsKey(WorkflowTags.Ordinary))
+        {
+            (tags ??= [])[WorkflowTags.Ordinary] = "true";
+        }
+
+        return tags;
+    }
 
     private static WorkflowEvent ToCore(P.SendEntityMessageAction message) => message switch
     {

@@ -66,6 +66,13 @@ internal sealed class WorkflowChanges(WorkflowService service)
         else
         {
             var chosen = Chosen(found, action, task, activity);
+            if (action == WorkAction.Skip && text is null && chosen.Find(NeedsResult) is { } open)
+            {
+                throw new BadRequestException(
+                    $"activity '{open.Activity}' needs a result to be skipped, because its workflow would read false, 0 or null: "
+                    + "give the JSON as --result, or as the body. Give null if the code reads no result");
+            }
+
             var changes = chosen.Select(wait => Guarded(found, ChangeOf(id, wait, action, text)));
             changed = (await SubmitAsync([.. changes], text, context.RequestAborted)).Sum();
             outcome = action == WorkAction.Skip && chosen is [var first, ..] ? OutcomeOfSkip(first, text) : null;
@@ -199,12 +206,13 @@ internal sealed class WorkflowChanges(WorkflowService service)
         };
     }
 
+    private static bool NeedsResult(Wait wait) => wait.Activity is not (WorkflowNames.Stuck or WorkflowNames.Commit);
+
     private static string? OutcomeOfSkip(Wait wait, string? result) => wait.Activity switch
     {
         WorkflowNames.Stuck => null,
         WorkflowNames.Commit => "the commit fails, and changes nothing",
-        _ when result is null => "it gets no result, which its code reads as false, 0 or null",
-        _ => $"it gets the result {WaitText.Cut(result)}, or a failed attempt if its code expects another type",
+        _ => $"it gets the result {WaitText.Cut(result!)}, or a failed attempt if its code expects another type",
     };
 
     private static WorkflowOperation Guarded(WorkflowInfo instance, WorkflowOperation change) =>

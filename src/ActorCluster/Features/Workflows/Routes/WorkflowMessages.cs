@@ -57,11 +57,18 @@ internal sealed record WorkflowReply(
     string? Input, string? Output, string? CustomStatus, string? TaskHub, bool IsCanceling, IReadOnlyList<WaitReply> Waits, long WaitCount,
     IReadOnlyList<string>? AfterCancel)
 {
+    /// <summary>The signals that the instance had not taken at its end.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? DroppedSignals { get; init; }
+
     public static WorkflowReply Of(WorkflowInfo info) => new(
         info.Id, info.Name, info.Version, Words.Of(info.Status), DateTimeOffset.FromUnixTimeMilliseconds(info.CreatedUnixMs),
         DateTimeOffset.FromUnixTimeMilliseconds(info.UpdatedUnixMs), info.ParentId, info.Parked, info.HistoryEvents, info.HistoryBytes,
         info.Tags, WorkflowFailureReply.Of(info.Failure), info.Input, info.Output, info.CustomStatus, info.Hub is "" ? null : info.Hub,
-        info.IsCanceling, [.. info.Waits.Select(WaitReply.Of)], info.WaitCount, info.AfterCancel);
+        info.IsCanceling, [.. info.Waits.Select(WaitReply.Of)], info.WaitCount, info.AfterCancel)
+    {
+        DroppedSignals = info.DroppedSignals,
+    };
 }
 
 internal sealed record WorkflowList(IReadOnlyList<WorkflowReply> Workflows, string? Next);
@@ -95,9 +102,18 @@ internal sealed record EntityReply(
     string Id, DateTimeOffset? UpdatedAt, long Backlog, bool IsLocked, string? LockedBy, bool HasState, string? State,
     IReadOnlyList<WaitReply> Waits)
 {
+    /// <summary>The latest signal whose operation has thrown, and how many came before it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DroppedSignal { get; init; }
+
     public static EntityReply Of(EntityInfo info) => new(
         info.Id, WaitReply.TimeOf(info.UpdatedUnixMs), info.Backlog, info.LockedBy is not null, info.LockedBy, info.HasState, info.State,
-        [.. info.Waits.Select(WaitReply.Of)]);
+        [.. info.Waits.Select(WaitReply.Of)])
+    {
+        DroppedSignal = info.Dropped is { } last
+            ? $"'{last.Operation}' at {WaitReply.TimeOf(last.AtUnixMs):u} ({last.Count} so far): {last.Cause}"
+            : null,
+    };
 }
 
 internal sealed record EntityList(IReadOnlyList<EntityReply> Entities, string? Next);

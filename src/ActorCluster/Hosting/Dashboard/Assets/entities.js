@@ -39,6 +39,7 @@ export const entity = {
       'Updated': found.updatedAt ? time(found.updatedAt) : undefined,
       'Messages that wait': number(found.backlog),
       'Locked by': found.lockedBy ? instanceLink(found.lockedBy) : undefined,
+      'Dropped signal': found.droppedSignal ? visible(found.droppedSignal) : undefined,
     })),
     found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits)),
     section('State', found.hasState ? valueBlock(found.state) : empty('It has no state.')),

@@ -40,13 +40,13 @@ const dismissButton = id => confirmed('Dismiss', {
 const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind !== 'turn' && skipButton(id)];
 
 const outcomeOf = result => result === ''
-  ? 'The workflow gets no result. Its code reads that as false, 0 or null, which may mean "declined".'
+  ? 'State the result that the workflow gets: null if its code reads none.'
   : `The workflow gets the result ${visible(shorten(result, 200))}, or a failed attempt if its code expects another type.`;
 
 /** Asks for a skipped activity's result, and says what the workflow's code will see. */
 function resultField() {
   const outcome = h('p', { class: 'note warn' }, outcomeOf(''));
-  const input = field('Result, if any (JSON)', 'result');
+  const input = field('Result (JSON)', 'result');
   input.oninput = ({ target }) => outcome.replaceChildren(outcomeOf(target.value.trim()));
   return [input, outcome];
 }

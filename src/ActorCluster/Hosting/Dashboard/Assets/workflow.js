@@ -78,6 +78,8 @@ export const workflow = {
         found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),
       found.afterCancel && section('After the cancel',
         h('div', { class: 'card' }, found.afterCancel.map(step => h('div', {}, visible(step))))),
+      found.droppedSignals && section('Dropped signals',
+        h('div', { class: 'card' }, found.droppedSignals.map(signal => h('div', {}, visible(signal))))),
       found.customStatus && section('Custom status', valueBlock(found.customStatus)),
       steps.length > 0 && section('Timeline', h('ol', { class: 'card timeline' },
         steps.slice(from, from + stepsShown).map(step => stepItem(step, began, end, isEnded || Boolean(history.next))))),
