@@ -64,7 +64,7 @@ internal sealed class PeerCalls(ReplicaGroup group, PeerDirectory directory, Log
         message.TryAdd(Cluster, group.ClusterId);
         message[From] = Self.Name;
         message[Addressee] = member.Name;
-        return directory.ActorOf(member, scope.PathOf(question.Address)) is { } receiver
+        return directory.SelectionOf(member, scope.PathOf(question.Address)) is { } receiver
             ? await question.SendAsync(scope.System, receiver, message)
             : default;
     }

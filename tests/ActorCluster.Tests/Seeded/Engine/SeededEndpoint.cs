@@ -70,6 +70,16 @@ internal sealed class SeededEndpoint
 
         public override bool IsLocal => false;
 
-        protected override void TellInternal(object message, IActorRef sender) => here.Send(path, message, sender);
+        /// <summary>The receiver resolves each path anew, so a selection can travel as its message.</summary>
+        protected override void TellInternal(object message, IActorRef sender)
+        {
+            if (message is ActorSelectionMessage selection)
+            {
+                here.Send(path / selection.Elements.Select(name => $"{name}"), selection.Message, sender);
+                return;
+            }
+
+            here.Send(path, message, sender);
+        }
     }
 }

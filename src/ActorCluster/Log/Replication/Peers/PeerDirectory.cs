@@ -18,6 +18,8 @@ internal sealed class PeerDirectory
     /// <summary>The path of its role's actor.</summary>
     public const string RolePath = "/user/raft/role";
 
+    private const string Guardian = "/user";
+
     private readonly ConcurrentDictionary<NodeId, Known> _peers = new();
     private readonly NodeSettings _settings;
     private readonly Func<Address, string, IActorRef> _resolve;
@@ -49,8 +51,12 @@ internal sealed class PeerDirectory
         }
     }
 
-    /// <summary>A peer's member actor; null if the peer is unknown.</summary>
-    public IActorRef? RefOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Ref : null;
+    /// <summary>A peer's member actor; null if the peer is unknown. A space's has another path, and needs a selection.</summary>
+    public ICanTell? RefOf(NodeId peer) => _peers.GetValueOrDefault(peer)?.Ref switch
+    {
+        { } actor when actor.Path.ToStringWithoutAddress() is not MemberPath and var path => SelectionOf(peer, path),
+        var actor => actor,
+    };
 
     /// <summary>The actor of a peer's role; null if the peer is unknown.</summary>
     public IActorRef? RoleOf(NodeId peer) => _peers.TryGetValue(peer, out var known) ? known.Role : null;
@@ -60,6 +66,13 @@ internal sealed class PeerDirectory
 
     /// <summary>Any actor of a peer; null if the peer is unknown.</summary>
     public IActorRef? ActorOf(NodeId peer, string path) => AddressOf(peer) is { } address ? _resolve(address, path) : null;
+
+    /// <summary>
+    /// The same for an actor that the peer may stop and start again, as it does when a space sleeps. Remoting remembers which actor had
+    /// the path of a reference, and would go on delivering to the stopped one. A selection is resolved for each message.
+    /// </summary>
+    public ActorSelection? SelectionOf(NodeId peer, string path) =>
+        ActorOf(peer, Guardian) is { } guardian ? new(guardian, path[(Guardian.Length + 1)..]) : null;
 
     public NodeId? PeerAt(Address address)
     {
