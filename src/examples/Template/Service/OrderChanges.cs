@@ -1,7 +1,7 @@
 using System.Net.ServerSentEvents;
 using Microsoft.AspNetCore.Http;
 
-/// <summary>An order's changes as server-sent events. A browser reconnects whenever the stream ends, until it gets 204.</summary>
+/// <summary>An order's changes as server-sent events. <see cref="OrderPage"/> is their client.</summary>
 public static class OrderChanges
 {
     public static async Task FollowAsync(string id, OrderService orders, HttpContext http, IHostApplicationLifetime host)

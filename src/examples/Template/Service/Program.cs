@@ -33,6 +33,7 @@ app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService or
 app.MapDelete("/orders/{id}", async (string id, OrderService orders) =>
     await orders.CancelAsync(id) is null ? Results.NotFound() : Results.Text("canceled"));
 app.MapGet("/orders/{id}/changes", OrderChanges.FollowAsync);
+app.MapGet("/orders/{id}/live", () => Results.Content(OrderPage.Html, "text/html"));
 app.MapGet("/orders", async (OrderService orders, CancellationToken stop, uint minTotal = 0, string after = "") =>
     IsId(after) ? Results.Ok(await orders.ListAsync(minTotal, after, stop)) : Results.BadRequest("'after' is no order's ID"));
 app.MapHealthChecks("/health");
