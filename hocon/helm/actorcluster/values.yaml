@@ -62,6 +62,14 @@ maintenance: false
 kafka:
   enabled: false
 
+# A PodMonitor for the Prometheus Operator.
+monitor:
+  enabled: false
+  # A secret with the keys username and password, of a user with the role metrics.
+  loginSecret: ""
+  # The labels by which your Prometheus selects its monitors.
+  labels: {}
+
 # The heap is limited to 75% of the memory limit. A CPU limit can delay heartbeats.
 resources:
   requests: { cpu: 500m, memory: 1Gi }

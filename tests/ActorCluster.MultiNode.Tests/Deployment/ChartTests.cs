@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using ActorCluster.Hocon;
 using Xunit;
@@ -72,6 +73,7 @@ public sealed class ChartTests
     [InlineData("shop", "backups.restore=last.backup", "A restore is a command")]
     [InlineData("shop", "archive.restore=9b27d0c4e6a1f358", "A restore is a command")]
     [InlineData("shop", "tls.enabled=false", "insecure=true")]
+    [InlineData("shop", "monitor.enabled=true", "monitor.loginSecret")]
     [InlineData("shop.eu", "replicas=3", "The release's name")]
     public async Task Values_with_which_no_cluster_would_serve_are_refused(string release, string value, string error)
     {
@@ -98,6 +100,27 @@ public sealed class ChartTests
     {
         Assert.Null((await RenderedChart.OfAsync()).Pod["serviceAccountName"]);
         Assert.Equal("archiver", $"{(await RenderedChart.OfAsync("serviceAccountName=archiver")).Pod["serviceAccountName"]}");
+    }
+
+    [FactNeeding("helm", "kubectl")]
+    [Long]
+    public async Task The_monitor_keeps_the_labels_that_the_alerts_use_and_can_reach_the_pods()
+    {
+        var chart = await RenderedChart.OfAsync("monitor.enabled=true", "monitor.loginSecret=scraper", "monitor.labels.release=kps");
+        var monitor = chart.Find("PodMonitor", "shop");
+        var endpoint = monitor["spec"]!["podMetricsEndpoints"]![0]!;
+        var pem = Convert.FromBase64String($"{chart.Find("Secret", "shop-tls")["data"]!["tls.crt"]}");
+        using var certificate = X509CertificateLoader.LoadCertificate(pem);
+
+        Assert.Equal("kps", $"{monitor["metadata"]!["labels"]!["release"]}");
+        Assert.True(JsonNode.DeepEquals(chart.StatefulSet["selector"], monitor["spec"]!["selector"]));
+        Assert.Contains(chart.Container["ports"]!.AsArray(), port => $"{port!["name"]}" == $"{endpoint["port"]}");
+        Assert.True((bool)endpoint["honorLabels"]!);
+        var job = endpoint["relabelings"]![0]!;
+        Assert.Equal("job=actorcluster", $"{job["targetLabel"]}={job["replacement"]}");
+        Assert.Equal("scraper", $"{endpoint["basicAuth"]!["password"]!["name"]}");
+        Assert.Equal("shop-tls", $"{endpoint["tlsConfig"]!["ca"]!["secret"]!["name"]}");
+        Assert.True(certificate.MatchesHostname($"{endpoint["tlsConfig"]!["serverName"]}"));
     }
 
     /// <summary>The server checks mounts and pod security only for a pod, which the controller would create like this.</summary>
