@@ -49,7 +49,8 @@ public static class ForeignProgram
             ?? WhyMissing("/usr/share/gocode/src/go.etcd.io/etcd/go.mod", "golang-etcd-server-dev"),
         "nats-server" => WhyMissing(name, name),
         "etcd3" or "kafkajs" or "oidc-provider" => WhyModuleIsMissing(name),
-        "bash" or "kcat" or "openssl" or "pgbouncer" => WhyMissing(name, name),
+        "bash" or "kcat" or "openssl" or "pgbouncer" or "prometheus" or "prometheus-alertmanager" => WhyMissing(name, name),
+        "promtool" => WhyMissing(name, "prometheus"),
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
@@ -61,7 +62,7 @@ public static class ForeignProgram
         "wine" => WhyMissing(name, "wine wine64")
             ?? (File.Exists(WindowsDotnet) ? null : "WINDOWS_DOTNET does not name a dotnet.exe (see tests/README.md)"),
         "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" or "weed" or "azurite-blob"
-            or "prometheus" or "traefik" => Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
+            or "traefik" => Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
     });

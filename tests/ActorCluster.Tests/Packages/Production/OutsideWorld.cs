@@ -3,6 +3,7 @@ extern alias Template;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -11,13 +12,14 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Tests.Packages.Production;
 
-/// <summary>A bank that all instances share, and a collector of traces.</summary>
+/// <summary>A bank that all instances share, a collector of traces, and a pager.</summary>
 internal sealed class OutsideWorld : IAsyncDisposable
 {
     private const int BankPort = 8090;
     private const int CollectorPort = 4317;
 
     private readonly ConcurrentQueue<string> _exports = [];
+    private readonly ConcurrentQueue<JsonNode> _pages = [];
     private readonly WebApplication _app;
     private readonly string _address;
     private volatile bool _isBankDown;
@@ -36,10 +38,13 @@ internal sealed class OutsideWorld : IAsyncDisposable
         _app.MapGet("/charge/{key}/{total}", async (string key, uint total) =>
             _isBankDown ? Results.StatusCode(503) : Results.Ok(await Bank.ChargeAsync(key, total, default)));
         _app.MapGet("/refund/{key}", (string key) => Bank.RefundAsync(key, default));
+        _app.MapPost("/alerts", (JsonNode page) => _pages.Enqueue(page));
         _app.MapPost("/opentelemetry.proto.collector.trace.v1.TraceService/Export", CollectAsync);
     }
 
     public Template::Bank Bank { get; } = new();
+
+    public string Url => $"http://{_address}:{BankPort}";
 
     public bool IsBankDown
     {
@@ -68,6 +73,9 @@ internal sealed class OutsideWorld : IAsyncDisposable
         var id = Encoding.Latin1.GetString(Convert.FromHexString(traceId));
         return _exports.SelectMany(export => export.Split(id).Skip(1)).Any(span => span[..Math.Min(100, span.Length)].Contains(name));
     }
+
+    /// <summary>Alertmanager's first message about a service.</summary>
+    public JsonNode? FindPage(string service) => _pages.FirstOrDefault(page => $"{page["groupLabels"]?["service"]}" == service);
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 

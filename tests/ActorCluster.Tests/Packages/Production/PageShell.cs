@@ -148,10 +148,15 @@ internal sealed class ShellProgram : IAsyncDisposable
         Assert.True(_process.ExitCode == 0, Tail);
     }
 
-    public async ValueTask DisposeAsync()
+    public Task KillAsync()
     {
         _process.Kill(entireProcessTree: true);
-        await _process.WaitForExitAsync();
+        return _process.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
         _process.Dispose();
     }
 }

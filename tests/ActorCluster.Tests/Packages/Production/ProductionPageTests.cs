@@ -56,7 +56,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         }
     }
 
-    [FactNeeding("git", "bash", "openssl", "postgres", "traefik", "prometheus", "mount")]
+    [FactNeeding("git", "bash", "openssl", "postgres", "traefik", "prometheus", "prometheus-alertmanager", "mount")]
     public async Task A_shop_moves_to_production_and_is_deployed_without_a_failed_request()
     {
         await using var world = new OutsideWorld($"{_network}9");
@@ -89,6 +89,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         await AssertDashboardAsync();
         await Own.RunAsync("echo $SHOP_PASSWORD | actorcluster stream forget orders 1 --user shop --password-file -");
         Assert.All(_instances.Values, each => Assert.DoesNotMatch(@"fail: (?!\S+HealthCheckService)", each.Output));
+        await AssertCrashIsPagedAsync(world);
         Assert.Empty(_unused);
     }
 
@@ -112,6 +113,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         Dictionary<string, string> addresses = new()
         {
             ["10.0.0."] = _network,
+            ["https://pager.internal"] = world.Url,
             ["127.0.0.1:2379"] = $"{_network}8:2379",
             ["PGHOST=db.internal"] = $"PGHOST={server.Host} PGPORT={server.Port}",
             ["Host=db.internal"] = $"Host={server.Host};Port={server.Port}",
@@ -227,7 +229,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         var machine = _machines[ProxyMachine];
         await machine.CopyAsync(Own, "/etc/shop/ca.pem", "/etc/shop/ca.pem");
         machine.Save("/etc/shop/prometheus-password", await Own.RunAsync("echo $PROMETHEUS_PASSWORD"));
-        Array.ForEach(["traefik.yml", "routes.yml", "prometheus.yml"], file => machine.Save(file, Take(file)));
+        Array.ForEach(["traefik.yml", "routes.yml", "prometheus.yml", "alertmanager.yml"], file => machine.Save(file, Take(file)));
         File.Copy(new ManualPage("src/docs/operations/alerts.yml").FullPath, machine.PlaceOf("alerts.yml"));
         foreach (var command in Take("traefik --configFile").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
@@ -283,6 +285,17 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
 
         async Task<JsonArray> AskAsync(string path, string list) =>
             (await _http.GetFromJsonAsync<JsonNode>($"http://{_network}9:9090/api/v1/{path}"))!["data"]![list]!.AsArray();
+    }
+
+    /// <summary>Enough instances remain, so this is the crash's only alert.</summary>
+    private async Task AssertCrashIsPagedAsync(OutsideWorld world)
+    {
+        await _instances[3].KillAsync();
+
+        var page = await Eventually.GetAsync(
+            "the pager is called", () => Task.FromResult(world.FindPage("orders")), everyMs: 500, TimeSpan.FromMinutes(3));
+
+        Assert.Equal("InstanceSilent", $"{Assert.Single(page["alerts"]!.AsArray())!["labels"]!["alertname"]}");
     }
 
     private Task WaitForAsync(string url) => RepeatAsync($"{url} responds", () => _http.GetStringAsync(url));
