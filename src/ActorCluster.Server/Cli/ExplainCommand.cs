@@ -8,7 +8,7 @@ using ActorCluster.Timelines;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster explain</c>: prints the timeline of an event or a workflow.</summary>
+/// <summary><c>actorcluster explain</c>: prints the timeline of an event, a workflow or a stream.</summary>
 internal static class ExplainCommand
 {
     private const string Clock = "HH:mm:ss.fff";
@@ -17,6 +17,7 @@ internal static class ExplainCommand
     private static readonly Argument<string> Topic = new("topic") { Description = "The topic" };
     private static readonly Argument<long> Offset = new("offset") { Description = "The event's offset" };
     private static readonly Argument<string> Id = new("id") { Description = "The instance" };
+    private static readonly Argument<string> Key = new("key") { Description = "The stream's key" };
 
     public static Command Create() => new("explain", "Shows what caused an event or a workflow, and what it caused")
     {
@@ -26,6 +27,10 @@ internal static class ExplainCommand
         Explaining(
             new("workflow", "Prints the timeline of a workflow instance") { Id },
             parsed => $"/v1/workflows/{ApiRequest.Escape("id", parsed.GetValue(Id)!)}"),
+        new Command("stream", "Prints a stream's workflows, and where each group and table stands with it") { Topic, Key }.Reading(
+            (client, parsed, stop) => client.GetAsync(
+                $"/v1/topics/{parsed.NameOf(Topic)}/stream/timeline?key={Uri.EscapeDataString(parsed.GetValue(Key)!)}", stop),
+            Print),
     };
 
     private static Command Explaining(Command command, Func<ParseResult, string> pathOf) =>

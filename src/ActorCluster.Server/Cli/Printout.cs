@@ -23,7 +23,26 @@ internal sealed record Printout(object Json, Action Print)
     /// <summary>Why the command has failed although it has a result; empty if it has not.</summary>
     public IReadOnlyList<string> Errors { get; init; } = [];
 
-    public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () => print(json));
+    /// <summary>A change without an effect also says so, on standard error.</summary>
+    public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () =>
+    {
+        print(json);
+        PrintUnchanged(json);
+    });
+
+    /// <summary>One line: that the change is done, or why it had no effect.</summary>
+    public static Printout OfChange(JsonElement json, string done) => new(json, UnchangedIn(json) ?? done);
+
+    public static void PrintUnchanged(JsonElement json)
+    {
+        if (UnchangedIn(json) is { } line)
+        {
+            Stdio.Error.WriteLine(PlainText.OneLine(line));
+        }
+    }
+
+    public static string? UnchangedIn(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Changes.Field, out var why) ? $"nothing has changed: {why}" : null;
 
     public static Printout OfList(string name, IEnumerable<string> lines) => new(new Dictionary<string, object> { [name] = lines }, lines);
 
@@ -64,7 +83,8 @@ internal static class PrintingCommands
 
     /// <summary>The same for a change that people are told of in one line.</summary>
     public static Command Calling(this Command command, Func<ActorClusterClient, ParseResult, Task> call, string done) =>
-        command.Calling(call, _ => Stdio.Out.WriteLine(done));
+        command.Printing(async (client, parsed, cancellation) =>
+            Printout.OfChange(await client.ResponseOfAsync(cluster => call(cluster, parsed)).WaitAsync(cancellation), done));
 
     /// <summary>Makes a command of reads, whose consistency the user can choose.</summary>
     public static Command Reading(

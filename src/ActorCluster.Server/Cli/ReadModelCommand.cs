@@ -35,10 +35,12 @@ internal static class ReadModelCommand
         command.Options.Add(Output);
         return command.OnCluster(async (client, parsed, cancellation) =>
         {
-            var calls = client.WithRetries();
+            Task<JsonElement>? sent = null;
+            var calls = client.WithRetries() with { OnSend = sending => sent = sending };
             var all = await call(new ReadModelsClient(calls), parsed, cancellation);
             var json = JsonSerializer.SerializeToElement(all, JsonSerializerOptions.Web);
             new Printout(json, () => Print(all.ReadModels, withDetails: command.Name == "show")).PrintAs(parsed.GetValue(Output));
+            Printout.PrintUnchanged(await sent!);
 
             var isPartial = all.Unreachable.Count > 0 && command.Name is not ("list" or "show")
                 && all.ReadModels.Any(model => model.Database == "sqlite");

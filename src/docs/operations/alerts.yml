@@ -1,3 +1,4 @@
+# One cause gives one alert. So most rules merge what all nodes report, and some give way to the alert of their cause.
 groups:
   - name: actorcluster
     interval: 5s   # Prometheus's default of a minute would delay each alert by up to two
@@ -8,12 +9,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down or frozen"
       - alert: NodeWarns
-        expr: actorcluster_warnings > 0
+        # Warnings of the other kinds have their own alerts.
+        expr: max by (text, space) (actorcluster_warning_info{kind="other"})
         for: 1m
         annotations:
-          summary: "{{ $labels.node }} has warnings: run actorcluster status"
+          summary: >-
+            {{ $labels.text }} (at
+            {{- range printf "actorcluster_warning_info{text=%q,space=%q}" $labels.text $labels.space | query | sortByLabel "node" }}
+            {{ .Labels.node }}{{ end }})
       - alert: QuotaNear
-        expr: actorcluster_keys_size_bytes / (actorcluster_keys_quota_bytes > 0) > 0.8
+        expr: max(actorcluster_keys_size_bytes / (actorcluster_keys_quota_bytes > 0)) > 0.8
         for: 1m
         annotations:
           summary: "The keys are near their quota: delete some and compact"
@@ -28,10 +33,10 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} is more than 80 % full"
       - alert: ReplicasMissing
-        expr: actorcluster_members_missing + actorcluster_spaces_missing_replicas > 0
+        expr: max(actorcluster_members_missing + actorcluster_spaces_missing_replicas) > 0 unless on () up{job="actorcluster"} == 0
         for: 5m
         annotations:
-          summary: "{{ $labels.node }} misses replicas: actorcluster status names them"
+          summary: "Replicas are missing: actorcluster status names them"
       - alert: MajorityInOneZone
         expr: max(actorcluster_members_majority_in_one_zone + actorcluster_spaces_majority_in_one_zone) > 0
         for: 15m
@@ -47,12 +52,15 @@ groups:
         annotations:
           summary: "Retention has removed events of {{ $labels.topic }} before {{ $labels.group }} handled them: see group dismiss"
       - alert: GroupFallsBehind
-        expr: min_over_time(actorcluster_consumer_group_lag[10m]) > 0 and resets(actorcluster_consumer_group_lag[10m]) == 0
+        expr: >-
+          max by (topic, group) (min_over_time(actorcluster_consumer_group_lag[10m]) > 0
+          and resets(actorcluster_consumer_group_lag[10m]) == 0)
+          unless on (topic, group) actorcluster_consumer_group_dead_letters > 0
         for: 5m
         annotations:
           summary: "The lag of {{ $labels.group }} on {{ $labels.topic }} has not fallen for 10 minutes: look at its consumers"
       - alert: ReadModelSkips
-        expr: delta(actorcluster_read_model_skipped[10m]) > 0
+        expr: max by (read_model) (actorcluster_read_model_skipped) > 0
         for: 1m
         annotations:
           summary: "Events are missing: actorcluster readmodel show {{ $labels.read_model }}"
@@ -62,15 +70,18 @@ groups:
         annotations:
           summary: "Step {{ $labels.step }} of {{ $labels.definition }} keeps failing"
       - alert: NoLeader
-        expr: actorcluster_raft_has_leader == 0
+        expr: count(actorcluster_raft_has_leader == 0)
         for: 30s
         annotations:
-          summary: "{{ $labels.node }} knows no leader: most members are down, or cannot be reached from it"
+          summary: >-
+            No leader at
+            {{- range query "actorcluster_raft_has_leader == 0" | sortByLabel "node" }} {{ .Labels.node }}{{ end }}:
+            most members are down, or cannot be reached from there
       - alert: FollowerFallsBehind
-        expr: max by (follower) (actorcluster_raft_follower_lag) > 10000
+        expr: max by (follower) (actorcluster_raft_follower_lag) > 10000 unless on () up{job="actorcluster"} == 0
         for: 5m
         annotations:
-          summary: "{{ $labels.follower }} is {{ $value }} entries behind: it is down, or its disk or network is too slow"
+          summary: "{{ $labels.follower }} is {{ $value }} entries behind: its disk or network is too slow"
       - alert: SlowDisk
         expr: histogram_quantile(0.99, rate(actorcluster_journal_write_duration_seconds_bucket[5m])) > 0.1
         for: 10m
@@ -82,12 +93,12 @@ groups:
         annotations:
           summary: "{{ $labels.node }} fails {{ $value }} requests per second"
       - alert: ServiceDown
-        expr: actorcluster_breaker_state{state="closed", breaker!~"activity:.*@.*"} == 0
+        expr: min by (breaker) (actorcluster_breaker_state{state="closed", breaker!~"activity:.*@.*"}) == 0
         for: 1m
         annotations:
           summary: >-
-            {{ $labels.node }} does not call {{ $labels.breaker }}.
-            {{- range printf "actorcluster_breaker_last_error{node=%q,breaker=%q}" $labels.node $labels.breaker | query }}
+            The breaker of {{ $labels.breaker }} lets no call through.
+            {{- range printf "topk(1, actorcluster_breaker_last_error{breaker=%q})" $labels.breaker | query }}
             Its last error: {{ .Labels.error }}{{ end }}
       - alert: CallsHeld
         expr: max by (name, space) (actorcluster_workflow_held_calls) > 0
@@ -102,12 +113,15 @@ groups:
         annotations:
           summary: "{{ $value }} sagas need an operator: actorcluster saga list --status stuck"
       - alert: WorkflowsStuck
-        expr: max by (problem) (actorcluster_workflow_problems) > 0
+        # A problem has no warning if it follows from another one, such as an open circuit.
+        expr: >-
+          max by (problem) (actorcluster_workflow_problems) > 0
+          and on (problem) label_replace(actorcluster_warning_info, "problem", "$1", "kind", "(.*)")
         for: 5m
         annotations:
           summary: "Workflows need an operator: actorcluster workflow list --problem {{ $labels.problem }}"
       - alert: WorkflowQueueOld
-        expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
+        expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300 and on () actorcluster_warning_info{kind="queue"}
         annotations:
           summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
       - alert: NoWorkingInstance
@@ -126,14 +140,17 @@ groups:
         annotations:
           summary: "Instance {{ $labels.instance_id }} has a problem ({{ $labels.cause }}): actorcluster service show {{ $labels.service }}"
       - alert: InstanceSilent
-        # An instance is silent for only 15 s, which a scrape can miss. So its first 30 s as gone count too.
+        # An instance is silent for only 15 s, and Alertmanager can hold an alert back for 5 minutes. So 6 minutes as gone count too.
         expr: >-
           max by (service, space, instance_id) (actorcluster_service_instance_state{state=~"silent|gone"})
-          unless max by (service, space, instance_id) (actorcluster_service_instance_state{state="gone"} offset 30s)
+          and max by (service, space, instance_id) (max_over_time(actorcluster_service_instance_state{state!="gone"}[6m]))
         annotations:
           summary: "Instance {{ $labels.instance_id }} of {{ $labels.service }} is silent: it has crashed, is frozen or is cut off"
       - alert: TableStands
-        expr: max by (table, space, state) (actorcluster_table_state{state=~"failing|silent"}) > 0
+        # A table has no warning of its own while its service has one for the same cause.
+        expr: >-
+          max by (table, space, state) (actorcluster_table_state{state=~"failing|silent"}) > 0
+          and on () actorcluster_warning_info{kind="table"}
         for: 5m
         annotations:
           summary: "Table {{ $labels.table }} is {{ $labels.state }}: actorcluster table list"

@@ -43,14 +43,14 @@ public sealed class KeyOrderTests : ConsumerTestBase
         var consumer = host.Services.GetRequiredService<HostedConsumers>().All[0];
 
         Assert.True(await host.Cluster.Topics.GetGroupAsync("t", "g") is { Lag: 2, DeadLetters: 1, BlockedKeys: 1, Waiting: 1 });
-        Assert.Contains(replica.Warnings(withCauses: true), text => text.StartsWith("1 event waits behind dead letters (1 of t for g)"));
+        Assert.Contains(replica.Warnings(withCauses: true), text => text.StartsWith("Group g of t has 1 dead letter, and 1 event"));
         Assert.False(await consumer.HasWorkAsync(default));
 
         await host.Cluster.Topics.RedriveAsync("t", "g", discard: true);
         await host.Clock.SettleAsync();
 
         Assert.Equal([3, 2], Handled);
-        Assert.DoesNotContain(replica.Warnings(withCauses: true), text => text.Contains("dead letters"));
+        Assert.DoesNotContain(replica.Warnings(withCauses: true), text => text.Contains("dead letter"));
     }
 
     [Theory]
@@ -60,10 +60,10 @@ public sealed class KeyOrderTests : ConsumerTestBase
     {
         GroupPosition[] groups = [new("t", "g", default) { DeadLetters = 1, BlockedKeys = 1, Waiting = waiting }];
 
-        var warnings = EventMonitoring.WaitingWarnings(groups, withCauses: false);
+        var warning = Assert.Single(EventMonitoring.DeadLetterConcerns(groups)).Text;
 
-        Assert.Equal(warns, warnings.Any(text => text.StartsWith("1 group has at least half of the 100,000 blocked events")));
-        Assert.EndsWith($"{waiting % 1000} events wait behind", Assert.Single(EventMonitoring.DeadLetterConcerns(groups)).Text);
+        Assert.Equal(warns, warning.Contains("at least half of the 100,000 blocked events"));
+        Assert.Contains($"{waiting % 1000} events wait behind", warning);
     }
 
     [Fact]

@@ -53,8 +53,11 @@ public sealed class StuckWorkflowTests : IAsyncLifetime
         Assert.Contains("no such thing", (await _workflows.Client.EndOfAsync("misspelled")).FailureDetails!.ErrorMessage);
         await OutputAsync("retry", "hung");
         await Eventually.HoldsAsync("it runs again", () => _workflows.Calls.Count(call => call == "hung Hangs") == 2);
-        await OutputAsync("skip", "retrying", "--result", "\"by hand\"");
+        Assert.Matches("activity +Fails +retrying +3 .*IOException", await OutputAsync("steps", "retrying"));
+        await OutputAsync("skip", "retrying", "--result", "\"by hand\"", "--reason", "phoned");
         Assert.Equal("by hand", await _workflows.Client.OutputOfAsync<string>("retrying"));
+        Assert.Matches("activity +Fails +skipped .*phoned.*by hand", await OutputAsync("steps", "retrying"));
+        Assert.Matches("activity +Chrage +failed .*no such thing", await OutputAsync("steps", "misspelled"));
         await OutputAsync("cancel", "event");
         await _workflows.Client.ReachesAsync("event", OrchestrationRuntimeStatus.Terminated);
         Assert.Contains("event Undo", _workflows.Calls);

@@ -66,7 +66,10 @@ internal sealed class Prometheus : IAsyncDisposable
     public Task<string> WhenPendingAsync(string name) => Eventually.GetAsync($"the alert {name} is pending", async () =>
         (await ReadAlertsAsync(name)).FirstOrDefault()?["annotations"]!["summary"]!.ToString(), everyMs: 250);
 
-    /// <summary>Waits until the alert is neither firing nor pending. Without a name, that applies to all but the disk's alerts.</summary>
+    /// <summary>
+    /// Waits until the alert is neither firing nor pending. Without a name, that applies to all but the disk's alerts and InstanceSilent,
+    /// which outlasts a crash by minutes.
+    /// </summary>
     public async Task WhenEndedAsync(string? name = null)
     {
         List<string> active = [];
@@ -76,7 +79,12 @@ internal sealed class Prometheus : IAsyncDisposable
         async Task<string?> PollAsync()
         {
             var alerts = await ReadAlertsAsync(name);
-            active = [.. from alert in alerts where !$"{alert["labels"]!["alertname"]}".Contains("Disk") select alert.ToJsonString()];
+            active =
+            [
+                .. from alert in alerts
+                   where name is not null || $"{alert["labels"]!["alertname"]}" is not ("DiskNearlyFull" or "SlowDisk" or "InstanceSilent")
+                   select alert.ToJsonString(),
+            ];
             return active.Count == 0 ? "ended" : null;
         }
     }

@@ -21,7 +21,7 @@ public sealed partial class EveryDutyTests
         await served.RequireAsync("/etcdserverpb.Auth/UserGrantRole", "{user:'bob',role:'bob'}");
         await served.RequireAsync("/etcdserverpb.Auth/RoleGrantPermission", "{name:'bob',perm:{permType:'READWRITE',key:<bobs>}}");
         var seenByRoot = await served.RequireAsync("GET /ui/api/overview") + await served.RequireAsync("GET /v1/services");
-        Assert.Contains("Breaker name", seenByRoot);
+        Assert.Contains("breaker of name", seenByRoot);
         Assert.Contains("\"service\"", seenByRoot);
 
         foreach (var sample in RouteCase.All)
@@ -49,6 +49,6 @@ public sealed partial class EveryDutyTests
             or "GET /" or "GET /ui" or "GET /ui/files/{file}";
 
         // A quoted word before a colon is a field of the response.
-        static bool RevealsData(Reply reply) => Regex.IsMatch(reply.Text, $@"{StoredNames}(?!\s*:)|[Bb]reaker name");
+        static bool RevealsData(Reply reply) => Regex.IsMatch(reply.Text, $@"{StoredNames}(?!\s*:)|[Bb]reaker (of )?name");
     }
 }

@@ -108,7 +108,7 @@ public sealed class BankOutageTests : IAsyncLifetime
 
         // The node's own result may be from before the probe.
         var workflows = Node.Replica.WorkflowService;
-        var health = new WorkflowHealth(workflows, new(workflows, () => new(), () => true), () => 1, () => true, TimeProvider.System);
+        var health = new WorkflowHealth(workflows, new(workflows, () => new(), () => true), () => 1, TimeProvider.System);
         await health.PollAsync(default);
 
         Assert.StartsWith("1 call of activity 'Charge' waits behind open circuits", Assert.Single(health.Warnings()).Text);

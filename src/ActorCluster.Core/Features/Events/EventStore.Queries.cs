@@ -113,7 +113,10 @@ internal sealed partial class EventStore
     {
         TopicStatusQuery { Topic: { } name } => new TopicStatuses([TopicOf(name).Status()]),
         TopicStatusQuery all => new TopicStatuses(
-            [.. Named(Existing, topic => topic.Name, all.Prefix, all.From).Take(all.Limit).Select(topic => topic.Status())]),
+        [
+            .. Named(Existing, topic => topic.Name, all.Prefix, all.From).Where(topic => all.Includes(topic.Name))
+                .Take(all.Limit).Select(topic => topic.Status()),
+        ]),
         GroupStatusQuery(var name, { } wanted) =>
             new GroupStatuses(TopicOf(name).StatusOf(wanted) is { } group ? [group] : [], LastOf(name)),
         GroupStatusQuery(var name, _) all => new GroupStatuses(

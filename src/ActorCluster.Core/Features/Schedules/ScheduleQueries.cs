@@ -12,9 +12,14 @@ internal sealed record ScheduleQuery(string Name) : RuleQuery
 /// <summary>Asks for the schedules whose names have a prefix and follow <paramref name="After"/>, in order.</summary>
 internal sealed record SchedulesQuery(string Prefix, string After, int Limit) : RuleQuery
 {
+    /// <summary>Only those whose names this accepts.</summary>
+    public Func<string, bool> Includes { get; init; } = _ => true;
+
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new DeferredResult(context.Store, rows => (new FoundSchedules([.. ScheduleTable.List(rows, Prefix, After).Take(Limit)]), null)),
-            null);
+        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+
+    private FoundSchedules Read(IStoreReader rows) =>
+        new([.. ScheduleTable.List(rows, Prefix, After).Where(schedule => Includes(schedule.Name)).Take(Limit)]);
 }
 
 /// <summary>Asks for the schedules that have been due longest.</summary>

@@ -32,6 +32,9 @@ internal sealed record GroupState(string Group, DeliveryState State)
     /// <summary>An earlier event of the same key for which this one waits.</summary>
     public long? Behind { get; init; }
 
+    /// <summary>Whether the event is a dead letter for which the later events of its key wait.</summary>
+    public bool HoldsKey { get; init; }
+
     public bool IsPaused { get; init; }
 
     public bool LacksMembers { get; init; }
@@ -61,6 +64,7 @@ internal sealed record GroupStatesQuery(string Topic, Event Event, int Limit) : 
                 DeadLetter = group.DeadLetters.GetValueOrDefault(Offset),
                 DeadLetterTopic = group.DeadLetterTopic,
                 Behind = FirstOfKey(open?.Previous),
+                HoldsKey = open is { IsBlocking: true },
                 IsPaused = group.IsPaused,
                 LacksMembers = group.Backlog.Members.All.Count == 0 && group.Exclusive is null,
             });

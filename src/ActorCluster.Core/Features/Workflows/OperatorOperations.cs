@@ -17,7 +17,8 @@ internal sealed record RetryParkedWork(string Id) : WorkflowOperation
 
     public static void Retry(WorkflowStore workflows, WorkItem item, bool skips)
     {
-        var skipped = WorkflowFailure.Permanent("Skipped", $"an operator has skipped it after it was parked: {item.Reason}");
+        var skipped = WorkflowFailure.Permanent(
+            WorkflowFailure.SkippedType, $"an operator has skipped it after it was parked: {item.Reason}");
         switch (item)
         {
             case { Cause: WorkCause.FailedCleanup } when !skips:
@@ -76,10 +77,6 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
     /// <summary>With the number of a timer: the activity whose next attempt the timer delays. The decision is for that attempt.</summary>
     public string? Activity { get; init; }
 
-    private WorkflowEvent Result => Action == WorkAction.Skip
-        ? new(WorkflowEventKind.ActivityCompleted) { Data = Text }
-        : Activities.Failed(WorkflowFailure.Permanent("OperatorFailed", Text ?? "an operator has failed the activity"));
-
     public override Rejection? Check(RuleContext context) => new RetryParkedWork(Id).Check(context)
         ?? (Activity is null ? null : WorkflowNames.CheckName("activity's name", Activity))
         ?? (TaskId is null or WorkflowEvent.NoTask
@@ -91,6 +88,7 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
     {
         var instance = workflows.Instances.Find(Id);
         var keys = ItemsIn(workflows, instance).ConvertAll(item => item.Key);
+        var result = ResultOf(isMarked: !workflows.Context.Earlier.OmitsSkipMarks);
 
         // Closing one activity may move another.
         foreach (var item in keys.Select(workflows.Work.Find).OfType<WorkItem>())
@@ -98,7 +96,7 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
             if (item.Kind == WorkKind.Timer)
             {
                 var fired = new WorkflowEvent(WorkflowEventKind.TimerFired) { DueUnixMs = item.Number };
-                workflows.Inboxes.Resolve(item, Action == WorkAction.Retry ? fired : RetryDecisions.AddTo(fired, Activity!, Result));
+                workflows.Inboxes.Resolve(item, Action == WorkAction.Retry ? fired : RetryDecisions.AddTo(fired, Activity!, result));
             }
             else if (Action == WorkAction.Retry || item is not { Kind: WorkKind.Activity, Name: not WorkflowNames.Stuck })
             {
@@ -106,11 +104,23 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
             }
             else
             {
-                workflows.Activities.Close(item, Result);
+                workflows.Activities.Close(item, result);
             }
         }
 
         return keys.Count;
+    }
+
+    private WorkflowEvent ResultOf(bool isMarked)
+    {
+        if (Action != WorkAction.Skip)
+        {
+            var reason = Text ?? "an operator has failed the activity";
+            return Activities.Failed(WorkflowFailure.Permanent(WorkflowFailure.OperatorType, reason));
+        }
+
+        var mark = isMarked ? new Dictionary<string, string> { [WorkflowTags.Skipped] = "true" } : null;
+        return new(WorkflowEventKind.ActivityCompleted) { Data = Text, Tags = mark };
     }
 
     /// <summary>One task needs no scan, because a command may name many of a large fan-out.</summary>

@@ -101,6 +101,8 @@ internal sealed record WorkflowFailure(string Type, string Message)
 {
     public const string CanceledType = "Canceled";
     public const string BreakerOpenType = "actorcluster.breaker-open";
+    public const string OperatorType = "OperatorFailed";
+    public const string SkippedType = "Skipped";
     public const string LimitType = "LimitExceeded";
     public const string TakenIdType = "AlreadyExists";
     public const string OversizedChildType = "InputTooLarge";

@@ -63,6 +63,9 @@ internal static class WorkflowTags
     /// <summary>On an instance's end, before the name of a signal: how many of those its code has not taken.</summary>
     public const string DroppedPrefix = "actorcluster.dropped:";
 
+    /// <summary>The rules put this one on the result of an activity that an operator has skipped.</summary>
+    public const string Skipped = "actorcluster.skipped";
+
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";
 

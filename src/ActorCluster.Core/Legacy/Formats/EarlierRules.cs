@@ -88,6 +88,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>A child workflow replaces any ended instance that has its ID.</summary>
     public bool ReplacesForeignChildren => agreedFormat < LogFormat.SafeRules;
 
+    /// <summary>The result of an activity that an operator has skipped looks like a worker's.</summary>
+    public bool OmitsSkipMarks => agreedFormat < LogFormat.SafeRules;
+
     /// <summary>Two executions of one workflow instance can have turns with the same time.</summary>
     public bool RepeatsTurnTimes => agreedFormat < LogFormat.SafeRules;
 

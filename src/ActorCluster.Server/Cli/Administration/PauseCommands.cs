@@ -1,6 +1,8 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli.Administration;
@@ -36,17 +38,18 @@ internal static class PauseCommands
 
     private static async Task<Printout> PauseAsync(ClusterCalls client, string? space, CancellationToken cancellation)
     {
-        var spaces = new SpacesClient(client);
-        var status = await (space is null ? spaces.PauseClusterAsync(cancellation) : spaces.PauseAsync(space, cancellation));
-        return new(status, $"{Describe(space)} is paused; work in flight may still finish");
+        var reply = await client.ResponseOfAsync(cluster =>
+            space is null ? cluster.Spaces.PauseClusterAsync(cancellation) : cluster.Spaces.PauseAsync(space, cancellation));
+        return Printout.OfChange(reply, $"{Describe(space)} is paused; work in flight may still finish");
     }
 
     private static async Task<Printout> ResumeAsync(ClusterCalls client, string? space, CancellationToken cancellation)
     {
-        var spaces = new SpacesClient(client);
-        var status = await (space is null ? spaces.ResumeClusterAsync(cancellation) : spaces.ResumeAsync(space, cancellation));
+        var reply = await client.ResponseOfAsync(cluster =>
+            space is null ? cluster.Spaces.ResumeClusterAsync(cancellation) : cluster.Spaces.ResumeAsync(space, cancellation));
+        var status = reply.Read<PauseStatus>();
         var others = status.PausedSpaces is [] ? "" : $"; these spaces stay paused: {string.Join(", ", status.PausedSpaces)}";
-        return new(status, $"{Describe(space)} is resumed{others}");
+        return new(reply, (Printout.UnchangedIn(reply) ?? $"{Describe(space)} is resumed") + others);
     }
 
     private static string Describe(string? space) => space is null ? "the cluster" : $"space {space}";

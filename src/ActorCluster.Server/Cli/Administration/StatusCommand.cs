@@ -6,6 +6,7 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Health;
 using ActorCluster.Runtime;
 using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Terminal;
@@ -68,7 +69,7 @@ internal static class StatusCommand
 
                 if (tables is { Tables.Count: > 0 } or { SpacesWithProblems.Count: > 0 })
                 {
-                    TableCommand.Print(tables);
+                    TableCommand.Print(tables, withProblems: client.Space is not (null or "default"));
                 }
                 else if (tablesProblem is not null)
                 {
@@ -142,9 +143,18 @@ internal static class StatusCommand
                 + "member that is left: 'actorcluster snapshot save --local' while it runs, or 'snapshot salvage' once it is stopped.");
         }
 
-        foreach (var names in from row in rows from warning in row.Warnings group row.Name by warning)
+        // Members count at different moments, so the first one with a warning gives its numbers.
+        var ofSilent = rows.Where(row => row.Role == MemberStanding.Unreachable).Select(row => MemberSurvey.WarningOfMissing(row.Name));
+        var warnings = from row in rows
+                       from text in row.Warnings.Except(ofSilent)
+                       group (row.Name, Text: text) by LastingWarnings.KeyOf(text);
+        foreach (var same in warnings)
         {
-            Stdio.Out.WriteLine($"{string.Join(", ", names)} {(names.Count() == 1 ? "warns" : "warn")}: {names.Key}");
+            var names = same.Select(each => each.Name).Distinct().ToList();
+            foreach (var (_, text) in same.Where(each => each.Name == names[0]))
+            {
+                Stdio.Out.WriteLine($"{string.Join(", ", names)} {(names.Count == 1 ? "warns" : "warn")}: {text}");
+            }
         }
     }
 

@@ -3,14 +3,16 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Terminal;
+using ActorCluster.Timelines;
 using static ActorCluster.Server.Cli.Events.EventAnswers;
 using static ActorCluster.Server.Cli.Events.EventOptions;
 
 namespace ActorCluster.Server.Cli.Events;
 
-/// <summary><c>actorcluster group create|update|list|show|seek|pause|resume|redrive|delete</c>.</summary>
+/// <summary><c>actorcluster group create|update|list|show|seek|pause|resume|dead-letters|redrive|delete</c>.</summary>
 internal static class GroupCommand
 {
     private const string SecretVariable = "ACTORCLUSTER_WEBHOOK_SECRET";
@@ -41,6 +43,7 @@ internal static class GroupCommand
             .Calling((cluster, parsed) => cluster.Topics.ResumeGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "resumed"),
         new Command("dismiss", "Resets a group's count of missed events, and so ends their warning") { Topic, Group }
             .Calling((cluster, parsed) => cluster.Topics.DismissMissedAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "dismissed"),
+        new Command("dead-letters", "Lists a group's open dead letters") { Topic, Group }.Printing(ListDeadLettersAsync),
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
             .Calling((cluster, parsed) => cluster.Topics.DeleteGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "deleted"),
@@ -119,6 +122,18 @@ internal static class GroupCommand
             (cluster, parsed) => cluster.Topics.RedriveAsync(
                 parsed.NameOf(Topic), parsed.NameOf(Group), parsed.GetValue(offsets) is [_, ..] few ? few : null, parsed.GetValue(discard)),
             PrintRedriven);
+    }
+
+    private static async Task<Printout> ListDeadLettersAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
+    {
+        var path = $"{TopicsClient.PathOf(parsed.NameOf(Topic))}/groups/{parsed.NameOf(Group)}/dead-letters?";
+        var deadLetters = await client.ListAsync(path, "deadLetters", cancellation).ToListAsync(cancellation);
+        return new(new { deadLetters }, () => Tables.Print(
+            ["offset", "time", "type", "key", "holds its key", "reason"],
+            deadLetters.Select(each => each.Deserialize<DeadLetterReply>(HttpReplies.Json)!),
+            each => new[] { $"{each.Offset}", $"{each.At:u}", each.Type, each.Key, each.HoldsKey ? "yes" : "no", each.Reason }
+                .Select(cell => PlainText.OneLine(cell ?? "")),
+            wrapsLast: true));
     }
 
     private static void PrintRedriven(JsonElement answer)

@@ -31,6 +31,11 @@ internal sealed class SearchProgress
             Stdio.Error.WriteLine($"warning: {PlainText.OneLine(warning)}");
         }
 
+        if (step.TryGetProperty("settled", out var settled) && settled.GetArrayLength() > 0)
+        {
+            Stdio.Error.WriteLine($"no longer dead letters: offsets {string.Join(", ", settled.EnumerateArray())}");
+        }
+
         if (_remaining > 0 && _sinceShown.Elapsed >= Interval)
         {
             Stdio.Error.WriteLine(Summary);

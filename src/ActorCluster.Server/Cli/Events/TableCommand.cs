@@ -17,7 +17,7 @@ internal static class TableCommand
         new Command("list", "Shows each table's state, lag and parked streams").Printing(async (client, _, stop) =>
         {
             var list = await ListAsync(client, stop);
-            return new(list, () => Print(list));
+            return new(list, () => Print(list, withProblems: true));
         }),
         new Command("show", "Shows one table with its parked streams") { Name }.Printing(async (client, parsed, stop) =>
         {
@@ -29,13 +29,20 @@ internal static class TableCommand
         Changing(new("forget", "Drops the last report and the waiting requests of a table"), request: null),
     }.WithReasons("rebuild", "retry", "forget");
 
-    public static void Print(TableList list)
+    /// <param name="list">The tables.</param>
+    /// <param name="withProblems">False if the members' warnings have named them.</param>
+    public static void Print(TableList list, bool withProblems)
     {
         Tables.Print(["table", "topic", "state", "position", "lag", "parked", "reported"], list.Tables, table =>
         [
             PlainText.OneLine(table.Name), table.Topic, StateOf(table), $"{table.Position}", $"{table.Lag}", $"{table.Parked}",
             $"{AgeOf(table)} ago",
         ]);
+        if (!withProblems)
+        {
+            return;
+        }
+
         var notes = list.Tables.SelectMany(table => NotesOf(table).Concat(table.Parked == 0 ? [] : [AdviceOnParked(table)]));
         PrintLines(notes);
         PrintLines(list.SpacesWithProblems.Select(space => $"tables need attention: see 'actorcluster table list --space {space}'"));
@@ -70,7 +77,7 @@ internal static class TableCommand
             var outcome = request is null ? "is forgotten until its application reports again"
                 : table.State == Json.WordOf(TableState.Silent) ? $"is silent: the {command.Name} begins when its application is back"
                 : $"has a {command.Name} requested: 'actorcluster table list' shows the progress";
-            return new(reply, $"{table.Name} {outcome}");
+            return Printout.OfChange(reply, $"{table.Name} {outcome}");
         });
     }
 

@@ -41,6 +41,11 @@ internal static class BreakerCommand
         {
             Tables.Print(["node", "breaker", .. Fields[1..]], rows, cells => cells, wrapsLast: true);
         }
+
+        if (nodes is [var first, ..] && Array.TrueForAll(nodes, node => Printout.UnchangedIn(node) is not null))
+        {
+            Printout.PrintUnchanged(first);
+        }
     }
 
     private static ApiRequest RequestOf(ParseResult parsed, string verb) => parsed.GetValue(Name) is { } name and not ("" or "." or "..")

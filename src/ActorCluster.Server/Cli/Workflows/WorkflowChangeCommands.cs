@@ -18,7 +18,7 @@ internal static class WorkflowChangeCommands
     private static readonly Argument<string?> IdOrFilter =
         EventOptions.OptionalArgument("id", "The instance. Leave it out to change all that the filters match");
 
-    private static readonly Option<string?> Reason = new("--reason") { Description = "Why; it is kept in the history" };
+    private static readonly Option<string?> Reason = new("--reason") { Description = "Why; it is kept in the history or the audit trail" };
     private static readonly Option<bool> Recursive = new("--recursive") { Description = "Its children too" };
     private static readonly Option<bool> All = new("--all") { Description = "Every instance, without a filter" };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Lists what the filters match, and changes nothing" };
@@ -35,9 +35,11 @@ internal static class WorkflowChangeCommands
         OneOrMany(new("terminate", "Ends an instance without compensation") { Reason, Recursive }, "is terminated", "terminated"),
         OneOrMany(new("rewind", "Repeats an instance's failed steps") { Reason }, "is rewound", "rewound"),
         OneOrMany(new("dismiss", "Ends the warning about a failed instance") { Reason }, "is dismissed", "dismissed"),
-        OneOrMany(new("retry", "Starts a new attempt at an activity or at parked work") { TaskId }, "gets a new attempt", "retried"),
+        OneOrMany(new("retry", "Starts a new attempt at an activity or at parked work") { TaskId, Reason },
+            "gets a new attempt", "retried"),
         One(new("fail", "Fails an open activity, without a retry") { TaskId, Activity, Reason }, "goes on with the failure"),
-        One(new("skip", "Completes an open activity, or gives up parked work") { TaskId, Activity, Result }, "goes on without that work"),
+        One(new("skip", "Completes an open activity, or gives up parked work") { TaskId, Activity, Result, Reason },
+            "goes on without that work"),
         One(new("purge", "Deletes an instance that has ended") { Recursive }, "is purged"),
     ];
 
@@ -81,6 +83,7 @@ internal static class WorkflowChangeCommands
         var body = JsonArguments.Parse(parsed.GetValue(Result), "the result")?.GetRawText();
         var reply = await client.CallAsync(method, $"{WorkflowCommand.PathOf(id)}{verb}?{query}", body, cancellation);
         var change = reply.TryGetProperty("outcome", out var outcome) ? $"{done}: {PlainText.OneLine($"{outcome}")}" : done;
+        change = reply.TryGetProperty("delay", out var delay) ? $"{delay}" : change;
         return new Printout(reply, reply.GetProperty("changed").GetInt32() > 0 ? $"{id} {change}" : $"{id}: there was nothing to {name}");
     }
 
@@ -110,7 +113,8 @@ internal static class WorkflowChangeCommands
             after = page.Next;
             foreach (var each in parsed.GetValue<string>("--output") == "json" ? [] : page.Workflows)
             {
-                Stdio.Out.WriteLine(PlainText.OneLine($"{each.Id} {each.Obstacle ?? $"{(isDryRun ? "would be" : "is")} {participle}"}"));
+                var done = $"{(isDryRun ? "would be" : "is")} {participle}{(each.Delay is null ? "" : $", but {each.Delay}")}";
+                Stdio.Out.WriteLine(PlainText.OneLine($"{each.Id} {each.Obstacle ?? done}"));
             }
         }
 

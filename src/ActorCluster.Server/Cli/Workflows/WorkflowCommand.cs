@@ -24,7 +24,8 @@ internal static class WorkflowCommand
         var command = new Command("workflow", "Starts workflows, shows their instances and workers, and changes them by hand");
         Command[] subcommands =
         [
-            Start(), WorkflowViews.List(), WorkflowViews.Count(), WorkflowViews.Show(), WorkflowViews.History(), Export(), Signal(),
+            Start(), WorkflowViews.List(), WorkflowViews.Count(), WorkflowViews.Show(), WorkflowStepsCommand.Create(),
+            WorkflowViews.History(), Export(), Signal(),
             StartOrSignal(), Restart(), .. WorkflowChangeCommands.Create(), WorkflowLimitCommand.Create(),
             WorkflowViews.Parked(), WorkflowViews.Workers(), WorkflowViews.Entities(), WorkflowViews.Entity(),
             WorkflowSubscriptionCommands.Subscribe(), WorkflowSubscriptionCommands.Unsubscribe(), WorkflowSubscriptionCommands.List(),

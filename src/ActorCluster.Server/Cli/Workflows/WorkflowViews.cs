@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Workflows;
 using ActorCluster.Http;
 using ActorCluster.Sagas;
 using ActorCluster.Server.Terminal;
@@ -97,7 +98,7 @@ internal static class WorkflowViews
         });
     }
 
-    public static Command History() => new Command("history", "Lists what an instance has done") { WorkflowCommand.Id }.Printing(
+    public static Command History() => new Command("history", "Lists the raw events of an instance") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
         {
             var path = $"{WorkflowCommand.PathOf(parsed)}/history?";
@@ -107,7 +108,7 @@ internal static class WorkflowViews
                 ["time", "event", "task", "name", "data"],
                 each =>
                 [
-                    $"{each.At:u}", each.Kind, $"{each.TaskId}", SubjectOf(each),
+                    $"{each.At:u}", each.IsSkipped ? $"{each.Kind} (skipped)" : each.Kind, $"{each.TaskId}", SubjectOf(each),
                     Short(each.Failure is { } failure ? $"{failure.Type}: {failure.Message}" : each.Data ?? $"{each.DueAt:u}"),
                 ]));
 
@@ -125,7 +126,7 @@ internal static class WorkflowViews
             json => PrintTable<ParkedItemReply>(
                 json.GetProperty("items").EnumerateArray(),
                 ["id", "kind", "name", "reason"],
-                each => [each.Id, each.Kind, each.Name, each.Reason])));
+                each => [each.Id, each.Kind, NameOfWork(each.Name), each.Reason])));
 
     public static Command Workers() => new Command("workers", "Lists the connected workers, with the work that each holds").Printing(
         async (client, _, cancellation) => Printout.Of(await client.GetAsync("/v1/workers", cancellation), json =>
@@ -147,6 +148,13 @@ internal static class WorkflowViews
                 Stdio.Out.WriteLine(PlainText.OneLine($"{problem} the {queue.Work}{age}"));
             }
         }));
+
+    private static string NameOfWork(string name) => name switch
+    {
+        WorkflowNames.Stuck => "ask an operator",
+        WorkflowNames.Commit => "commit",
+        _ => name,
+    };
 
     private static string StatusOf(WorkflowReply workflow) => workflow.IsCanceling ? $"{workflow.Status}, canceled" : workflow.Status;
 

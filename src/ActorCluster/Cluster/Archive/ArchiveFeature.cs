@@ -35,15 +35,13 @@ internal sealed class ArchiveFeature : Feature
             return [WriteFence.Ended];
         }
 
-        var warnings = replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
-        if (replica.IsDefault && replica.Node.Fence.IsHeld)
-        {
-            warnings = warnings.Prepend(NodeHandover.Warning);
-        }
-
         var watch = replica.Services.Find<ProductionWatch>();
-        return new[] { watch?.Warning, watch?.LossWarning }.OfType<string>().Concat(warnings);
+        var handover = replica.IsDefault && replica.Node.Fence.IsHeld ? NodeHandover.Warning : null;
+        return new[] { watch?.Warning, watch?.LossWarning, handover }.OfType<string>();
     }
+
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) =>
+        replica.IsDefault && replica.Node.Fence.IsRaised ? [] : replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
 
     public override string? Unreadiness(LocalNode node)
     {

@@ -55,21 +55,22 @@ internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> is
         wakeSpaces();
     }
 
-    public IEnumerable<string> Warnings(bool withCauses)
+    public IEnumerable<Concern> Warnings(bool withCauses)
     {
+        const string Advice = "'archive list' shows the times that can be restored";
         if (NowUnixMs - EmptiedUnixMs < GapWarningLasts.TotalMilliseconds)
         {
-            yield return "the archive was emptied or replaced, and is written anew: 'archive list' shows the times that can be restored";
+            yield return new($"the archive was emptied or replaced, and is written anew: {Advice}");
         }
 
         if (LagWarning(withCauses) is { } late)
         {
-            yield return late;
+            yield return new(late) { Kind = "archive" };
         }
 
         if (Name(tracker => GapAgeOf(tracker) < GapWarningLasts, withCauses) is { } broken)
         {
-            yield return $"the archive has a gap{broken}: 'archive list' shows the times that can be restored";
+            yield return new($"the archive has a gap{broken}: {Advice}") { Kind = "archive" };
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    /// <summary>What needs a person, but is no fault of the node.</summary>
+    /// <summary>The warnings that have a link into the dashboard.</summary>
     public IReadOnlyList<Concern> Concerns { get; init; } = [];
 
     public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];

@@ -1,23 +1,20 @@
-using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Formats;
 using ActorCluster.Members;
-using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Health;
 
 /// <summary>Composes what this member tells the others about itself.</summary>
-internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metrics, NodeUsers users, KafkaAddress kafka, TimeProvider time)
+internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metrics, KafkaAddress kafka, TimeProvider time)
 {
     private const int MaxBreakers = 200;
 
     private readonly ActivityWindow _window = new();
 
-    public MemberReport Of(NodeStatus status, IReadOnlyList<Concern> concerns, BackupAges backups)
+    public MemberReport Of(NodeStatus status, IReadOnlyList<Concern> warnings, BackupAges backups)
     {
         var shown = breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
-        var linked = breakers.Warnings(users.ShowsCauses).Concat(concerns.Select(concern => concern.Text));
         var (all, failed) = RequestsOf(metrics);
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
@@ -25,13 +22,10 @@ internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metric
             LogFormat = LogFormat.Known,
             Release = Releases.Own,
             Kafka = kafka.Current,
-            Concerns = concerns,
+            Warnings = [.. warnings.Where(warning => warning.View is null).Select(warning => warning.Text)],
+            Concerns = [.. warnings.Where(warning => warning.View is not null)],
             Backups = backups,
             Recent = _window.Add(time.GetElapsedTime(0), all, failed, status.Commit.Value),
-
-            // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
-            Warnings =
-                [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagaMonitoring.StuckAdvice, StringComparison.Ordinal))],
             Breakers = [.. shown.Select(BreakerReport.Of)],
         };
     }

@@ -35,21 +35,25 @@ internal sealed class MemberSurvey(NodeView view, IPeerCalls peers, string zone)
         _shown.LeaderOfOthers = hadLeader ? null : leaders.FirstOrDefault();
     }
 
-    public IEnumerable<string> Warnings()
+    /// <summary>A reader that names the silent member in a line of its own leaves this warning out.</summary>
+    public static string WarningOfMissing(string member) => $"replicas are missing: this node gets no response from {member}";
+
+    public IEnumerable<Concern> Warnings()
     {
         if (view.BrokenLink is { } link)
         {
-            yield return link;
+            yield return new(link);
         }
 
-        if (view.SpaceName is null && Missing is [_, ..] missing)
+        foreach (var member in view.SpaceName is null ? Missing : [])
         {
-            yield return $"replicas are missing: this node gets no response from {string.Join(", ", missing)}";
+            yield return new(WarningOfMissing(member.Name)) { Kind = "replicas" };
         }
 
         if (view.SpaceName is null && ZoneOfMajority is { } crowded)
         {
-            yield return $"a majority of the voters is in zone '{crowded}', so an outage of that zone stops the cluster";
+            var text = $"a majority of the voters is in zone '{crowded}', so an outage of that zone stops the cluster";
+            yield return new(text) { Kind = "zone" };
         }
     }
 

@@ -34,7 +34,9 @@ internal sealed class MonitoringFeature : Feature
             lasting.Check(replica.Warnings(withCauses: true)).ForEach(text => replica.Scope.Log.Warning("Unresolved: {0}", text))));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => SurveyOf(replica).Warnings();
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) => SurveyOf(replica).Warnings();
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
     [

@@ -31,7 +31,7 @@ internal sealed class StatusApi(
         var status = readStatus();
         var viewer = new Viewer(gate.GrantsOf(context));
         var showsBreakers = gate.ShowsBreakers(context);
-        var warnings = viewer.Shown(showsBreakers ? status.Warnings : [.. status.Warnings.Except(breakers.Warnings(gate.ShowsCauses))]);
+        var warnings = viewer.Shown(status.Warnings);
         var showsModels = viewer.Monitors || viewer.MayRead("+queries");
         var models = queries.Status().Where(_ => showsModels).Select(model => new RouteShapes.ReadModelPosition(
             model.Name, model.Topic, model.Position.Value, model.Skipped,

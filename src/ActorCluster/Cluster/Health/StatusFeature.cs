@@ -18,11 +18,11 @@ internal sealed class StatusFeature : ServedFeature
 {
     public override void Start(Replica replica)
     {
-        var reports = new MemberReports(replica.Breakers, replica.Metrics, replica.Users, replica.Node.KafkaAddress, replica.Time);
+        var reports = new MemberReports(replica.Breakers, replica.Metrics, replica.Node.KafkaAddress, replica.Time);
         var features = replica.Node.Features;
         replica.PeerCalls.Answer(MemberReport.Question, _ => reports.Of(
-            replica.Status(),
-            [.. features.SelectMany(feature => feature.Concerns(replica))],
+            replica.View.Status(replica.System.Scheduler.HighResMonotonicClock),
+            replica.AllWarnings.OfMember(replica.Users.ShowsCauses),
             BackupAges.Merge([.. features.Select(feature => feature.Copies(replica))])));
         replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {

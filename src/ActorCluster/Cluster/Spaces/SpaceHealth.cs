@@ -29,7 +29,7 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
             replica => replica.Shortage is { } shortage ? [shortage] : replica.Report?.Warnings ?? [],
             (replica, text) => $"space {replica.Space.Name}: {text}");
         var spaces = plans.Current.Spaces.ToLookup(space => StateOf(space) == "unavailable");
-        var risks = spaces[false].SelectMany(RisksOf, (space, text) => $"space {space.Name}: {text}");
+        var risks = spaces[false].SelectMany(OwnRisksOf, (space, text) => $"space {space.Name}: {text}");
         List<string> all = [.. spaces[true].Select(OutageOf), .. own.Order(StringComparer.Ordinal), .. risks];
         var shown = withCauses ? MaxWarnings : 0;
         return all.Count > shown ? [.. all.Take(shown), $"spaces have {all.Count} warnings: see 'actorcluster space list'"] : all;
@@ -69,13 +69,13 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
         $"space {space.Name} has no majority of {string.Join(", ", space.Layout.Replicas.Select(each => each.Node))}"
         + (space.Layout.Replicas.Any(each => beats.IsLost(each.Node)) ? $", or {cluster.Self} is cut off from it" : "");
 
-    public IEnumerable<string> RisksOf(Space space)
-    {
-        if (MissingOf(space) is [_, ..] missing)
-        {
-            yield return $"replicas are missing: this node hears none at {string.Join(", ", missing)}";
-        }
+    public IEnumerable<string> RisksOf(Space space) => MissingOf(space) is [_, ..] missing
+        ? OwnRisksOf(space).Prepend($"replicas are missing: this node hears none at {string.Join(", ", missing)}")
+        : OwnRisksOf(space);
 
+    /// <summary>Leaves out missing replicas, because a silent node and a failed replica each have a warning already.</summary>
+    private IEnumerable<string> OwnRisksOf(Space space)
+    {
         if (ZoneOfMajority(space) is { } zone)
         {
             yield return $"a majority of the voters is in zone '{zone}', so an outage of that zone stops the space";

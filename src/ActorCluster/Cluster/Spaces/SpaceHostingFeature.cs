@@ -1,6 +1,5 @@
 using ActorCluster.Background;
 using ActorCluster.Backups;
-using ActorCluster.Breakers;
 using ActorCluster.Core.Storage;
 using ActorCluster.Members;
 using ActorCluster.Serving;
@@ -147,7 +146,7 @@ internal sealed class SpaceHostingFeature : Feature
     private static IEnumerable<string> OwnWarningsOf(Replica replica)
     {
         var found = replica.Node.Checkup.Last;
-        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. replica.Breakers.Warnings(replica.Users.ShowsCauses)];
+        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings];
         return replica.Status().Warnings.Concat(replica.Check()).Except(ofNode);
     }
 }

@@ -27,6 +27,7 @@ internal sealed class EtcdStatus(
         // The journal holds only recent writes, and may be in a database server.
         var size = Math.Max(MinDbBytes, Math.Max(journalBytes(), view.KeySpace.Bytes));
         string[] open = viewer.Monitors ? [] : [.. status.Warnings.Intersect(warningsForAnyone())];
+        var warnings = viewer.Grants is { IsRoot: true } ? status.DetailedWarnings : status.Warnings;
         string[] leaderless = status.Leader is null ? [GrpcException.NoLeaderText] : [];
         return new StatusResponse
         {
@@ -41,7 +42,7 @@ internal sealed class EtcdStatus(
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
             Errors = { leaderless, alarms.All().Select(alarm => $"memberID:{alarm.MemberID} alarm:{MemberAlarms.NameOf(alarm)} ") },
-            Warnings = { open, viewer.Shown([.. status.Warnings.Except(open)]) },
+            Warnings = { open, viewer.Shown([.. warnings.Except(open)]) },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
             Release = Releases.Own,

@@ -1,5 +1,4 @@
 using ActorCluster.Background;
-using ActorCluster.Client.Messages;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using ActorCluster.Telemetry;
@@ -8,11 +7,13 @@ namespace ActorCluster.AppTables;
 
 /// <summary>
 /// Shows the tables and projections that applications keep in their own databases. The board belongs to the node, so a report outlasts
-/// its space's sleep. A table's problem is no warning, because the node is not at fault.
+/// its space's sleep.
 /// </summary>
 internal sealed class AppTablesFeature : ServedFeature
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
+
+    public override bool WarnsForNode => true;
 
     public override void Start(Replica replica)
     {
@@ -34,11 +35,12 @@ internal sealed class AppTablesFeature : ServedFeature
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer)
     {
-        var unexplained = replica.KnownTables
-            .Where(table => table.State is not (TableState.Failing or TableState.Silent) || !replica.TableSharing.HasOtherWarning(table));
-        var ofOwn = TableMonitoring.Concerns(TableMonitoring.ShownTo(viewer, unexplained));
-        var spaces = TableMonitoring.SpacesWithProblems(replica.TableSharing.Board, replica.TableSpace, viewer);
-        return spaces is [] ? ofOwn : ofOwn.Append(new($"Tables need attention in these spaces: {string.Join(", ", spaces)}", "spaces"));
+        var sharing = replica.TableSharing;
+        var ofOwn = TableMonitoring.Concerns(TableMonitoring.ShownTo(viewer, replica.KnownTables.Where(IsUnexplained)));
+        var seesAll = replica.IsDefault && viewer.Grants is null or { IsRoot: true };
+        return seesAll ? ofOwn.Concat(TableMonitoring.ConcernOfSpaces(sharing.Board.All.Where(IsUnexplained))) : ofOwn;
+
+        bool IsUnexplained(KnownTable table) => !table.IsStanding || !sharing.HasOtherWarning(table);
     }
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>

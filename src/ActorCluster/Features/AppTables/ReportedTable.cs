@@ -29,7 +29,9 @@ internal sealed record KnownTable(TableSpace Space, string Topic, string Id, Tab
     /// <summary>The lag at the time of the report.</summary>
     public long Lag => Math.Max(0, Report.LastOffset - Report.Position);
 
-    public bool NeedsAttention => State is TableState.Failing or TableState.Silent || Parked > 0;
+    public bool IsStanding => State is TableState.Failing or TableState.Silent;
+
+    public bool NeedsAttention => IsStanding || Parked > 0;
 
     public bool IsParked(string key) => Report.ParkedHashes?.Contains(TableReport.HashOf(key)) == true;
 }

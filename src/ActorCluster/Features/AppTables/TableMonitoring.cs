@@ -4,7 +4,7 @@ using static ActorCluster.Telemetry.Metric;
 
 namespace ActorCluster.AppTables;
 
-/// <summary>The metrics of applications' tables, and their lines in the dashboard. Neither has a key or an error's text.</summary>
+/// <summary>The metrics of applications' tables, and their warnings. Only root's warnings have an error's text.</summary>
 internal static class TableMonitoring
 {
     private const int MaxSpacesNamed = 20;
@@ -40,16 +40,40 @@ internal static class TableMonitoring
         tables.Where(table => viewer.MayRead($"+topics/{table.Topic}"));
 
     public static IEnumerable<Concern> Concerns(IEnumerable<KnownTable> tables) => Concern.FirstFew(
-        tables.Where(table => table.NeedsAttention).Select(table => new Concern(TextOf(table), "tables")),
+        tables.Where(table => table.NeedsAttention).Select(ConcernOf),
         more => new($"{PlainText.Count(more, "more table needs", "more tables need")} attention", "tables"));
+
+    /// <summary>One warning for the tables of all named spaces.</summary>
+    public static IEnumerable<Concern> ConcernOfSpaces(IEnumerable<KnownTable> tables)
+    {
+        var troubled = tables.Where(table => table.NeedsAttention && table.Space.Name is not null).ToList();
+        if (troubled.Count > 0)
+        {
+            yield return new("Tables need attention in named spaces: see 'actorcluster table list' as root", "spaces")
+            {
+                Kind = KindOf(troubled.MaxBy(table => table.IsStanding)!),
+                Detailed = $"Tables need attention in these spaces: {string.Join(", ", SpacesOf(troubled))}",
+            };
+        }
+    }
 
     /// <summary>The first named spaces with a table that needs attention. Only root sees all spaces.</summary>
     public static List<string> SpacesWithProblems(TableBoard board, TableSpace asking, Viewer viewer)
     {
         List<KnownTable> tables = asking == TableSpace.Default && viewer.Grants is null or { IsRoot: true } ? board.All : [];
-        var names = tables.Where(table => table.NeedsAttention).Select(table => table.Space.Name).OfType<string>();
-        return [.. names.Distinct().Order(StringComparer.Ordinal).Take(MaxSpacesNamed)];
+        return SpacesOf(tables.Where(table => table.NeedsAttention));
     }
+
+    private static List<string> SpacesOf(IEnumerable<KnownTable> tables) =>
+        [.. tables.Select(table => table.Space.Name).OfType<string>().Distinct().Order(StringComparer.Ordinal).Take(MaxSpacesNamed)];
+
+    private static string KindOf(KnownTable table) => table.IsStanding ? "table" : "rows";
+
+    private static Concern ConcernOf(KnownTable table) => new(TextOf(table), "tables")
+    {
+        Kind = KindOf(table),
+        Detailed = table is { State: TableState.Failing, Report.Error: { } error } ? $"{TextOf(table)}: {PlainText.OneLine(error)}" : null,
+    };
 
     private static string TextOf(KnownTable table)
     {
@@ -58,7 +82,7 @@ internal static class TableMonitoring
         {
             TableState.Silent => $"{subject} is silent: its application has stopped, or cannot reach the cluster",
             TableState.Failing => $"{subject} is failing",
-            _ => $"{subject} has {PlainText.Count(table.Parked, "parked stream", "parked streams")}",
+            _ => $"{subject} has {PlainText.Count(table.Parked, "parked stream", "parked streams")}: see 'actorcluster table show'",
         };
     }
 

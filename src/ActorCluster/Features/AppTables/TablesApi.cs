@@ -34,6 +34,7 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
         web.Strict("POST", Path + "/retry", api => api.RetryAsync, manages, Audited.As("table.retry"),
             new("retryTable", "Asks a table's application to retry its parked streams", typeof(TableAccepted))
             {
+                CanBeUnchanged = true,
                 Query = [new("offset", typeof(long)) { Description = "The event whose timeline is to show the retry" }],
             });
         web.Strict("DELETE", Path, api => api.ForgetAsync, manages, Audited.As("table.forget"),
@@ -106,9 +107,10 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
         }
 
         var table = Find(context);
+        var unchanged = table is { Parked: 0, IsStanding: false } ? "the table had no parked stream at its last report" : null;
         return table.Report.IsProjection
             ? throw new BadRequestException($"{table.Report.Name} is a projection, which parks no streams")
-            : ChangeAsync(context, table, new Operation { Put = new() { Key = KeyOf(table, TableRequest.Retry) } });
+            : ChangeAsync(context, table, new Operation { Put = new() { Key = KeyOf(table, TableRequest.Retry) } }, unchanged);
     }
 
     private async Task ForgetAsync(HttpContext context)
@@ -120,7 +122,7 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
         await HttpReplies.WriteAsync(context, new TableAccepted(table.Id));
     }
 
-    private async Task ChangeAsync(HttpContext context, KnownTable table, Operation change)
+    private async Task ChangeAsync(HttpContext context, KnownTable table, Operation change, string? unchanged = null)
     {
         if (TableKeys.IsStandIn(table.Id))
         {
@@ -128,7 +130,7 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
         }
 
         (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), change), context.RequestAborted)).EnsureSuccess();
-        await HttpReplies.WriteAsync(context, new TableAccepted(table.Id));
+        await Changes.WriteAsync(context, new TableAccepted(table.Id), unchanged);
     }
 
     private KnownTable Find(HttpContext context)

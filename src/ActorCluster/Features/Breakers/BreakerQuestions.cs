@@ -1,4 +1,5 @@
 using ActorCluster.Admission;
+using ActorCluster.Core;
 using ActorCluster.Peers;
 
 namespace ActorCluster.Breakers;
@@ -33,6 +34,19 @@ internal static class BreakerQuestions
             BreakerMove.Reset => breakers.Reset(request.Breaker) is { } reset ? [reset] : [],
             _ => [.. breakers.Status()],
         };
+    }
+
+    /// <summary>Why a move would have no effect now; null if it would have one.</summary>
+    public static async Task<string?> FindUnchangedAsync(IPeerCalls peers, NodeId member, BreakerMove move, string name)
+    {
+        if (move == BreakerMove.None)
+        {
+            return null;
+        }
+
+        var wanted = move == BreakerMove.Isolate ? BreakerState.Isolated : BreakerState.Closed;
+        var all = (await peers.AskAsync(member, Control, new(BreakerMove.None, ""))).Value ?? [];
+        return all.Any(each => each.Dependency == name && each.State == wanted) ? $"the breaker was {Words.Of(wanted)} already" : null;
     }
 
     internal sealed record Request(BreakerMove Move, string Breaker);

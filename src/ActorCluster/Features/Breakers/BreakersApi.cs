@@ -19,9 +19,9 @@ internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, Ac
         web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(Needs(KeyAccess.Read, NamedPermissions.Metrics)), Audited.No,
             new("listBreakers", "Lists this node's circuit breakers", typeof(BreakersReply)));
         web.Route("POST", "/v1/breakers/{name}/isolate", api => api.IsolateAsync, Local(Root), Audited.BesideLog("breaker.isolate"),
-            new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)));
+            new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)) { CanBeUnchanged = true });
         web.Route("POST", "/v1/breakers/{name}/reset", api => api.ResetAsync, Local(Root), Audited.BesideLog("breaker.reset"),
-            new("resetBreaker", "Closes a breaker", typeof(BreakersReply)));
+            new("resetBreaker", "Closes a breaker", typeof(BreakersReply)) { CanBeUnchanged = true });
     }
 
     /// <summary><c>GET /v1/breakers</c></summary>
@@ -46,14 +46,15 @@ internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, Ac
         var member = OwnCaller.HasSent(context) && context.Request.Headers[BreakersClient.MemberHeader] is [{ } other]
             ? new NodeId(other)
             : peers.Self;
+        var unchanged = await BreakerQuestions.FindUnchangedAsync(peers, member, move, name).WaitAsync(context.RequestAborted);
         var reply = await peers.AskAsync(member, BreakerQuestions.Control, new(move, name)).WaitAsync(context.RequestAborted);
         await (reply.Value switch
         {
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
                 context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
-            var statuses => HttpReplies.WriteAsync(
-                context, new BreakersReply(member.Name, RepliesOf(statuses, gate.HidesDetails(context)))),
+            var statuses => Changes.WriteAsync(
+                context, new BreakersReply(member.Name, RepliesOf(statuses, gate.HidesDetails(context))), unchanged),
         });
     }
 

@@ -7,6 +7,8 @@ namespace ActorCluster.Breakers;
 /// <summary>Circuit breakers. They belong to the node, so all its replicas share them.</summary>
 internal sealed class BreakersFeature : ServedFeature
 {
+    public override bool WarnsForNode => true;
+
     public override void Start(Replica replica)
     {
         if (replica.IsDefault)
@@ -20,7 +22,9 @@ internal sealed class BreakersFeature : ServedFeature
     public override void Declare(RouteTable routes) =>
         BreakersApi.Declare(routes.Http(RouteScope.Cluster, replica => new BreakersApi(replica.Breakers, replica.PeerCalls, replica.Gate)));
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Breakers.Warnings(withCauses);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) => replica.Breakers.Concerns();
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         BreakerMonitoring.Metrics(replica.Breakers, () => replica.Users.ShowsCauses);

@@ -32,12 +32,16 @@ internal sealed class CircuitBreakers : ICircuitBreakers
     public BreakerStatus? Reset(string dependency) => _breakers.GetValueOrDefault(dependency)?.Reset();
 
     /// <summary>Each breaker that refuses calls. An activity's open circuit is left to the warning about the calls that wait.</summary>
-    internal IEnumerable<string> Warnings(bool withCauses = true) =>
+    internal IEnumerable<Concern> Concerns() => Concern.FirstFew(
         from breaker in Status()
         where breaker.State != BreakerState.Closed
-        where breaker.State == BreakerState.Isolated || !DeclaredBreaker.IsName(breaker.Dependency)
-        let state = breaker.State == BreakerState.Isolated ? "isolated" : withCauses ? $"open: {breaker.Reason}" : "open"
-        select $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {state}";
+        let isIsolated = breaker.State == BreakerState.Isolated
+        where isIsolated || !DeclaredBreaker.IsName(breaker.Dependency)
+        let text = $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {(isIsolated ? "isolated" : "open")}"
+        select new Concern(text, "breakers") { Kind = "breaker", Detailed = isIsolated ? null : $"{text}: {breaker.Reason}" },
+        more => new($"{PlainText.Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
+
+    internal IEnumerable<string> Warnings(bool withCauses = true) => Concerns().Select(concern => concern.ShownWith(withCauses).Text);
 
     /// <summary>Starts /user/breakers; before that no call can be made.</summary>
     internal void Start(ActorSystem system, BreakerSettings settings, HeapTally heap, HeapBudget budget)

@@ -6,7 +6,7 @@ using static ActorCluster.Telemetry.Metric;
 
 namespace ActorCluster.Events;
 
-/// <summary>The metrics of consumer groups, and their lines in the dashboard.</summary>
+/// <summary>The metrics of consumer groups, and their warnings.</summary>
 internal static class EventMonitoring
 {
     private const int MaxGroupsNamed = 5;
@@ -22,39 +22,16 @@ internal static class EventMonitoring
             () => view.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.Missed)) ?? [], "topic", "group"),
     ];
 
-    public static IEnumerable<string> MissedWarnings(NodeView view, bool withCauses)
+    public static IEnumerable<Concern> MissedWarnings(NodeView view, bool withCauses)
     {
         var groups = view.Counts?.GroupPositions().Where(each => each.Missed > 0).OrderBy(each => (each.Topic, each.Group)).ToList();
         if (groups is [_, ..])
         {
             var named = groups.Take(MaxGroupsNamed).Select(each => $"{each.Missed} of {each.Topic} for {each.Group}");
-            yield return $"{PlainText.Count(groups.Count, "group has", "groups have")} missed events that were removed too early"
+            var text = $"{PlainText.Count(groups.Count, "group has", "groups have")} missed events that were removed too early"
                 + $"{(withCauses ? $" ({string.Join(", ", named)})" : "")}: check the retention, and run 'actorcluster group dismiss'";
+            yield return new(text, "groups") { Kind = "missed" };
         }
-    }
-
-    public static IEnumerable<string> WaitingWarnings(IEnumerable<GroupPosition> positions, bool withCauses)
-    {
-        const string Remedy = "run 'actorcluster group redrive', or discard the dead letters";
-        var groups = positions.Where(each => each.BlockedKeys > 0).OrderByDescending(Stopped).ThenBy(each => (each.Topic, each.Group));
-        if (groups.Where(each => each.Waiting > 0).ToList() is [_, ..] waiting)
-        {
-            var count = PlainText.Count(waiting.Sum(each => (long)each.Waiting), "event waits", "events wait");
-            yield return $"{count} behind dead letters{Name(waiting)}: {Remedy}";
-        }
-
-        if (groups.Where(each => Stopped(each) >= GroupBacklog.MaxOpen / 2).ToList() is [_, ..] filling)
-        {
-            var limit = PlainText.Count(GroupBacklog.MaxOpen, "blocked event", "blocked events");
-            yield return $"{PlainText.Count(filling.Count, "group has", "groups have")} at least half of the {limit} at which all keys stop"
-                + $"{Name(filling)}: {Remedy}";
-        }
-
-        static int Stopped(GroupPosition group) => group.BlockedKeys + group.Waiting;
-
-        string Name(List<GroupPosition> some) => withCauses
-            ? $" ({string.Join(", ", some.Take(MaxGroupsNamed).Select(each => $"{each.Waiting} of {each.Topic} for {each.Group}"))})"
-            : "";
     }
 
     public static IEnumerable<GroupPosition> GroupsShownTo(Viewer viewer, NodeView view) =>
@@ -63,12 +40,19 @@ internal static class EventMonitoring
     public static IEnumerable<Concern> DeadLetterConcerns(IEnumerable<GroupPosition> groups) => Concern.FirstFew(
         from each in groups
         where each.DeadLetters > 0
-        orderby each.DeadLetters descending, each.Topic, each.Group
-        let waiting = each.Waiting > 0 ? $", and {PlainText.Count(each.Waiting, "event waits", "events wait")} behind" : ""
-        select new Concern(
-            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}{waiting}",
-            $"topic?name={each.Topic}"),
+        orderby each.BlockedKeys + each.Waiting descending, each.DeadLetters descending, each.Topic, each.Group
+        select new Concern(TextOfDeadLetters(each), $"dead-letters?topic={each.Topic}&group={each.Group}") { Kind = "dead-letters" },
         more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "groups?problem=dead"));
+
+    private static string TextOfDeadLetters(GroupPosition group)
+    {
+        var waiting = group.Waiting > 0 ? $", and {PlainText.Count(group.Waiting, "event waits", "events wait")} behind" : "";
+        var limit = PlainText.Count(GroupBacklog.MaxOpen, "blocked event", "blocked events");
+        var isFilling = group.BlockedKeys > 0 && group.BlockedKeys + group.Waiting >= GroupBacklog.MaxOpen / 2;
+        return $"Group {group.Group} of {group.Topic} has {PlainText.Count(group.DeadLetters, "dead letter", "dead letters")}{waiting}"
+            + (isFilling ? $"; that is at least half of the {limit} at which all keys stop" : "")
+            + ": see 'actorcluster group dead-letters'";
+    }
 
     private static IEnumerable<Sample> Lags(StateCounts counts, KafkaUpkeep kafka) => counts.GroupPositions()
         .Select(each => Of(each.Topic, each.Group, Lag(counts.LastOffsetOf(each.Topic).Value, each.Position.Value)))

@@ -53,12 +53,13 @@ internal sealed class EventsFeature : ServedFeature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        Concerns(replica).Select(warning => warning.Text).Concat(replica.Services.Get<BlockedTopics>().Warnings(withCauses))
-            .Concat(EventMonitoring.MissedWarnings(replica.View, withCauses))
-            .Concat(EventMonitoring.WaitingWarnings(replica.View.Counts?.GroupPositions() ?? [], withCauses));
+        replica.Services.Get<BlockedTopics>().Warnings(withCauses);
 
-    public override IEnumerable<Concern> Concerns(Replica replica) =>
-        replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) =>
+    [
+        .. replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings(),
+        .. EventMonitoring.MissedWarnings(replica.View, withCauses),
+    ];
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
         EventMonitoring.DeadLetterConcerns(EventMonitoring.GroupsShownTo(viewer, replica.View));
@@ -74,7 +75,7 @@ internal sealed class EventsFeature : ServedFeature
     private static EventReadsApi ReadsOf(Replica replica) =>
         new(replica, replica.TopicService, replica.View, replica.Node.Subscribers, replica.Settings.Events);
 
-    private static SearchApi SearchOf(Replica replica) => new(replica, replica.TopicService, replica.PollingTime);
+    private static SearchApi SearchOf(Replica replica) => new(replica, replica.TopicService, replica.Gate, replica.PollingTime);
 
     private static GroupsApi GroupsOf(Replica replica) =>
         new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);

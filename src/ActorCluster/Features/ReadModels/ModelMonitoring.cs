@@ -35,7 +35,8 @@ internal sealed class ModelMonitoring(QueryService queries, ProjectionProgress p
            select new Concern($"read model {state.Model.Name} is paused", "models"),
         .. from model in queries.Status()
            where model.Skipped > 0
-           select new Concern($"read model {model.Name} has skipped {PlainText.Count(model.Skipped, "event", "events")}", "models"),
+           let skipped = PlainText.Count(model.Skipped, "event", "events")
+           select new Concern($"read model {model.Name} has skipped {skipped}", "models") { Kind = "skips" },
     ];
 
     private IEnumerable<Sample> Lags(Lane lane) => view.Counts is not { } counts ? [] :

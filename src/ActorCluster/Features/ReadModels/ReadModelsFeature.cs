@@ -87,7 +87,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => MonitoringOf(replica).Warnings(withCauses);
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns();
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) => MonitoringOf(replica).Concerns();
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
     {

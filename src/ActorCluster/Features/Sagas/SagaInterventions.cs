@@ -77,7 +77,13 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     public async Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default)
     {
         var answer = await MoveAsync(id, saga => Mend(saga, mend), cancellationToken);
-        return answer.Failure is null ? await RetryAsync(id, isMended: true, cancellationToken) : answer;
+        if (answer.Failure is not null)
+        {
+            return answer;
+        }
+
+        var retried = await RetryAsync(id, isMended: true, cancellationToken);
+        return retried is { Failure: null, Results: [{ SagaAdvanced.IsUnchanged: true }] } ? answer : retried;
     }
 
     public async Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default)
@@ -186,6 +192,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     private static Decision Already(SagaState saga)
     {
         var result = new OperationResult { SagaAdvanced = SagasTranslation.ToWire(new SagaAdvanced(saga.Id, saga.Status)) };
+        result.SagaAdvanced.IsUnchanged = true;
         return new Decision(new Answer { Results = { result } }, null);
     }
 

@@ -2,11 +2,10 @@ using ActorCluster.Telemetry;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>The warnings and metrics of sagas, and their lines in the dashboard.</summary>
+/// <summary>The warnings and metrics of sagas.</summary>
 internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGroup group, TimeProvider time)
 {
-    public const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
-
+    private const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
     private const int MaxSteps = 5;
     private const int MinFailuresShown = 3;
 
@@ -17,11 +16,10 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
 
     public IEnumerable<string> Warnings(bool withCauses)
     {
-        string[] stuck = Stuck() is { } text ? [$"{text}: {StuckAdvice}"] : [];
         string[] waiting = group.IsDefault && sagas.Connections is { IsAwaited: true }
             ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
             : [];
-        return [.. stuck, .. waiting, .. sagas.Stranded.Warnings(withCauses), .. sagas.Warnings?.Current(withCauses) ?? []];
+        return [.. waiting, .. sagas.Stranded.Warnings(withCauses), .. sagas.Warnings?.Current(withCauses) ?? []];
     }
 
     public IEnumerable<Metric> Metrics() =>
@@ -34,20 +32,20 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
             "definition", "step"),
     ];
 
-    public IEnumerable<Concern> Concerns(bool withCauses) => (
+    public IEnumerable<Concern> Concerns() => (
         from step in Failing()
         where step.Failures >= MinFailuresShown
         orderby step.Failures descending
-        let cause = withCauses ? $": {step.Error}" : ""
-        select new Concern(
-            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
-            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")
+        let text = $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row"
+        select new Concern(text, $"sagas?definition={Uri.EscapeDataString(step.Definition)}")
         {
+            Kind = "saga",
+            Detailed = $"{text}: {step.Error}",
             Resource = $"+sagas/{step.Definition}",
         }).Take(MaxSteps);
 
     public IEnumerable<Concern> ClusterConcerns() =>
-        Stuck() is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
+        Stuck() is { } stuck ? [new($"{stuck}: {StuckAdvice}", "sagas?status=stuck", IsSevere: true) { Kind = "saga" }] : [];
 
     /// <summary>Says how many sagas are stuck; null if none is.</summary>
     private string? Stuck() =>

@@ -82,7 +82,7 @@ internal sealed class SagasFeature : ServedFeature
 
     public override IEnumerable<Metric> Metrics(Replica replica) => MonitoringOf(replica).Metrics();
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns(replica.Gate.ShowsCauses);
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) => MonitoringOf(replica).Concerns();
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
         viewer.MayRead("+sagas/") ? MonitoringOf(replica).ClusterConcerns() : [];

@@ -4,19 +4,19 @@ using ActorCluster.Telemetry;
 
 namespace ActorCluster.Schedules;
 
-/// <summary>The warnings and metrics of schedules, and their line in the dashboard.</summary>
+/// <summary>The warnings and metrics of schedules.</summary>
 internal static class ScheduleMonitoring
 {
-    public static IEnumerable<string> Warnings(NodeView view, NodeCapacity capacity) =>
-        view.Counts?.Schedules[ScheduleState.Failing] is > 0 and var count
-        && capacity.ProblemOf(OperationCost.BulkData.LimitsFor(0)) is { } problem
-            ? [$"{PlainText.Count(count, "schedule", "schedules")} cannot fire while {problem}"]
-            : [];
-
-    public static IEnumerable<Concern> ClusterConcerns(NodeView view) =>
-        view.Counts?.Schedules[ScheduleState.Failing] is > 0 and var failing
-            ? [new(PlainText.Count(failing, "schedule is failing", "schedules are failing"), "schedules")]
-            : [];
+    public static IEnumerable<Concern> ClusterConcerns(NodeView view, NodeCapacity capacity)
+    {
+        if (view.Counts?.Schedules[ScheduleState.Failing] is > 0 and var count)
+        {
+            var text = capacity.ProblemOf(OperationCost.BulkData.LimitsFor(0)) is { } problem
+                ? $"{PlainText.Count(count, "schedule", "schedules")} cannot fire while {problem}"
+                : $"{PlainText.Count(count, "schedule is", "schedules are")} failing: see 'actorcluster schedule list'";
+            yield return new(text, "schedules");
+        }
+    }
 
     public static IEnumerable<Metric> Metrics(NodeView view) =>
     [

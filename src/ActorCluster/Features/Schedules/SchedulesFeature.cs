@@ -34,11 +34,10 @@ internal sealed class SchedulesFeature : ServedFeature
     public override void Declare(RouteTable routes) =>
         SchedulesApi.Declare(routes.Http(RouteScope.Space, replica => new SchedulesApi(replica, replica.Schedules, replica.View.Auth)));
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        ScheduleMonitoring.Warnings(replica.View, replica.Capacity);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
-        viewer.MayRead("+schedules/") ? ScheduleMonitoring.ClusterConcerns(replica.View) : [];
+        viewer.MayRead("+schedules/") ? ScheduleMonitoring.ClusterConcerns(replica.View, replica.Capacity) : [];
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
     {

@@ -82,6 +82,9 @@ internal sealed record KnownInstance(string Id, InstanceReport Report, long AgeM
 /// <param name="TooFewMs">The same for as many working instances as the service has declared.</param>
 internal sealed record KnownService(ServiceId Id, IReadOnlyList<KnownInstance> Instances, long WithoutWorkMs, long TooFewMs = 0)
 {
+    /// <summary>Whether another warning says more exactly why a part's work makes no progress, as that of a dead letter does.</summary>
+    public Func<ServiceId, PartReport, bool> HasOtherWarning { get; init; } = (_, _) => false;
+
     public int Working => Instances.Count(each => each.Works);
 
     /// <summary>The highest declaration among the instances that report. So a lower number holds once it is deployed everywhere.</summary>
@@ -117,14 +120,22 @@ internal sealed record KnownService(ServiceId Id, IReadOnlyList<KnownInstance> I
                 InstanceState.Silent => true,
                 InstanceState.Gone => missesInstances && each.AgeMs - TooFewMs < 2 * KnownInstance.SilentAfterMs,
                 InstanceState.Stopping => false,
-                _ => each.Problems.Any(problem => problem.Cause > ProblemCause.Work || !IsHeldUp(problem.Part)),
+                _ => ProblemsOf(each).Any(),
             });
         }
     }
 
-    /// <summary>Whether a warning of this service explains why a table fails or is silent.</summary>
-    public bool Explains(string table) => Faulty.Any(instance => instance.Report.Parts.Any(
-        part => part.Kind == Words.Of(PartKind.Table) && part.Name == table && (part.Cause is not null || !instance.Reports)));
+    /// <summary>The problems of an instance that no other warning covers.</summary>
+    public IEnumerable<(PartReport Part, ProblemCause Cause)> ProblemsOf(KnownInstance instance) => instance.Problems
+        .Where(problem => problem.Cause > ProblemCause.Work || !(IsHeldUp(problem.Part) || HasOtherWarning(Id, problem.Part)));
+
+    /// <summary>
+    /// Whether a warning of this service explains why a table fails or is silent. A service that is down may have no instance left that
+    /// names its tables, so it explains each silent one until it is back or retired.
+    /// </summary>
+    public bool Explains(string table, bool isSilent) => (isSilent && State == ServiceState.Down)
+        || Faulty.Any(instance => instance.Report.Parts.Any(
+            part => part.Kind == Words.Of(PartKind.Table) && part.Name == table && (part.Cause is not null || !instance.Reports)));
 
     /// <summary>Work also stalls if the instance that holds it is silent or fails. The warning then names only that instance.</summary>
     private bool IsHeldUp(PartReport stalled)

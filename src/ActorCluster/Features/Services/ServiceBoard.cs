@@ -24,6 +24,9 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
     private HashSet<ServiceId> _registered = [];
     private long _bytes;
 
+    /// <inheritdoc cref="KnownService.HasOtherWarning"/>
+    public Func<ServiceId, PartReport, bool> HasOtherWarning { get; init; } = (_, _) => false;
+
     public List<KnownService> All
     {
         get
@@ -35,7 +38,10 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
                 var services =
                     from service in _services
                     let known = Show(instances[service.Key]).ConvertAll(each => each with { Circuits = [.. circuits[each.Id]] })
-                    select new KnownService(service.Key, known, service.Value.WithoutWorkMs, service.Value.TooFewMs);
+                    select new KnownService(service.Key, known, service.Value.WithoutWorkMs, service.Value.TooFewMs)
+                    {
+                        HasOtherWarning = HasOtherWarning,
+                    };
                 var order = StringComparer.Ordinal;
                 return [.. services.OrderBy(each => each.Id.Space, order).ThenBy(each => each.Id.Name, order)];
             }
@@ -49,6 +55,10 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
             return _registered.Contains(service);
         }
     }
+
+    /// <summary>Whether a service of a space, which is null for the default one, has no working instance.</summary>
+    public bool HasServiceDown(string? space) =>
+        All.Exists(service => service.Id.Space == (space ?? Space.Default) && service.State == ServiceState.Down);
 
     public bool Knows(string instance)
     {

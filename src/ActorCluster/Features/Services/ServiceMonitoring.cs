@@ -4,10 +4,11 @@ using static ActorCluster.Telemetry.Metric;
 
 namespace ActorCluster.Services;
 
-/// <summary>The metrics of services, and their lines in the status and the dashboard.</summary>
+/// <summary>The metrics of services, and their warnings.</summary>
 internal static class ServiceMonitoring
 {
     private const string View = "services";
+    private const string Kind = "service";
 
     public static IEnumerable<Metric> Metrics(Func<IEnumerable<KnownService>> services)
     {
@@ -28,7 +29,7 @@ internal static class ServiceMonitoring
                 () => from service in services()
                       from instance in service.Faulty
                       where instance.Reports
-                      from problem in instance.Problems.DistinctBy(each => (each.Part.Kind, each.Part.Name))
+                      from problem in service.ProblemsOf(instance).DistinctBy(each => (each.Part.Kind, each.Part.Name))
                       select Of(
                           service, 1, new("instance_id", instance.Id), new("part", $"{problem.Part.Kind} {problem.Part.Name}"),
                           new("cause", Words.Of(problem.Cause))),
@@ -53,13 +54,14 @@ internal static class ServiceMonitoring
                 ServiceWarnings.Of(service, withCauses: true),
                 (text, detailed) => new Concern(text, View, IsSevere: service.State == ServiceState.Down)
                 {
+                    Kind = Kind,
                     Detailed = detailed,
                     Resource = service.Id.Space == space ? ServiceVisibility.Prefix + service.Id.Name : null,
                 })),
             more => new($"services have {PlainText.Count(more, "more problem", "more problems")}: see 'actorcluster service list'", View));
         if (!withCauses && others.Exists(service => ServiceWarnings.Of(service, withCauses: false).Count > 0))
         {
-            concerns.Add(new("a service of a named space has a problem: see 'actorcluster service list' as root", View));
+            concerns.Add(new("a service of a named space has a problem: see 'actorcluster service list' as root", View) { Kind = Kind });
         }
 
         return concerns;

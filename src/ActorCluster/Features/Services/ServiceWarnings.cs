@@ -16,8 +16,8 @@ internal static class ServiceWarnings
         var subject = SubjectOf(service);
         List<string> lines =
         [
-            .. service.Faulty.GroupBy(FaultOf).OrderByDescending(fault => fault.Key.Rank)
-                .Select(fault => $"{NamesOf([.. fault])} of {subject} {ProblemOf([.. fault], withCauses)}"),
+            .. service.Faulty.GroupBy(instance => FaultOf(service, instance)).OrderByDescending(fault => fault.Key.Rank)
+                .Select(fault => $"{NamesOf([.. fault])} of {subject} {ProblemOf(service, [.. fault], withCauses)}"),
         ];
         if (ShortageOf(service) is not { } shortage)
         {
@@ -57,14 +57,14 @@ internal static class ServiceWarnings
     }
 
     /// <summary>A lost database or permission shows in several parts, but stuck work belongs to one.</summary>
-    private static (int Rank, ProblemCause? Cause, string? Part) FaultOf(KnownInstance instance)
+    private static (int Rank, ProblemCause? Cause, string? Part) FaultOf(KnownService service, KnownInstance instance)
     {
         if (!instance.Reports)
         {
             return (Rank: 1, Cause: null, Part: null);
         }
 
-        var (part, cause) = instance.Problems.First();
+        var (part, cause) = service.ProblemsOf(instance).First();
         return cause == ProblemCause.Work ? (Rank: 0, cause, Part: NameOf(part)) : (Rank: 2, cause, Part: null);
     }
 
@@ -75,7 +75,7 @@ internal static class ServiceWarnings
         return instances.Count == 1 ? $"instance {ids}" : $"instances {ids}{more}";
     }
 
-    private static string ProblemOf(List<KnownInstance> instances, bool withCauses)
+    private static string ProblemOf(KnownService service, List<KnownInstance> instances, bool withCauses)
     {
         var first = instances[0];
         var isOne = instances.Count == 1;
@@ -87,7 +87,7 @@ internal static class ServiceWarnings
                 : "are silent: they have crashed, are frozen, or cannot reach the cluster";
         }
 
-        var problems = first.Problems.ToList();
+        var problems = service.ProblemsOf(first).ToList();
         var (part, cause) = problems[0];
         var state = isOne ? $"is {Words.Of(first.State)}: its" : $"are {Words.Of(first.State)}: their";
         var more = problems.Count > 1 ? $"; {PlainText.Count(problems.Count - 1, "more part has", "more parts have")} a problem" : "";

@@ -1,4 +1,6 @@
 using ActorCluster.AppTables;
+using ActorCluster.Client.Messages;
+using ActorCluster.Core.Services;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
@@ -14,6 +16,9 @@ internal sealed class ServicesFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new ServiceKinds()];
 
+    /// <summary>The default replica never sleeps.</summary>
+    public override bool WarnsForNode => true;
+
     public override void Start(Replica replica)
     {
         var log = replica.Services.Add(new ServiceLog(replica, replica.Time));
@@ -22,9 +27,9 @@ internal sealed class ServicesFeature : ServedFeature
             return;
         }
 
-        var board = replica.Services.Add(new ServiceBoard());
-        replica.TableSharing.HasOtherWarning = table =>
-            board.All.Exists(service => service.Id.Space == (table.Space.Name ?? Space.Default) && service.Explains(table.Report.Name));
+        var board = replica.Services.Add(new ServiceBoard { HasOtherWarning = (service, part) => HasOtherWarning(replica, service, part) });
+        replica.TableSharing.HasOtherWarning = table => board.All.Exists(service => service.Id.Space == (table.Space.Name ?? Space.Default)
+            && service.Explains(table.Report.Name, isSilent: table.State == TableState.Silent));
         new ServiceUpkeep(board, log, () => replica.Users.HasLeader, replica.UpkeepTime).Start(replica.Background);
         replica.PeerCalls.Answer(ReportsApi.Question, instance =>
         {
@@ -46,12 +51,10 @@ internal sealed class ServicesFeature : ServedFeature
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }
 
-    /// <summary>Only the default replica warns, because it never sleeps.</summary>
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.IsDefault ? ServiceMonitoring.Concerns(Space.Default, replica.ServiceBoard.All, withCauses).Select(each => each.Text) : [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    public override IEnumerable<Concern> Concerns(Replica replica) =>
-        ServiceMonitoring.Concerns(SpaceOf(replica), replica.ServiceBoard.All, replica.Users.ShowsCauses);
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) =>
+        ServiceMonitoring.Concerns(SpaceOf(replica), replica.ServiceBoard.All, withCauses);
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>
         ServiceMonitoring.ShownTo(viewer, SpaceOf(replica), replica.ServiceBoard.All)
@@ -59,6 +62,21 @@ internal sealed class ServicesFeature : ServedFeature
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         ServiceMonitoring.Metrics(() => ServiceMonitoring.ShownTo(Viewer.Unrestricted, SpaceOf(replica), replica.ServiceBoard.All));
+
+    /// <summary>Parked streams and dead letters have warnings of their own, which also name the remedy.</summary>
+    private static bool HasOtherWarning(Replica root, ServiceId service, PartReport part)
+    {
+        if (part.Kind == Words.Of(PartKind.Table))
+        {
+            return root.TableSharing.Board.All.Exists(table => table is { Parked: > 0, IsStanding: false }
+                && table.Report.Name == part.Name && (table.Space.Name ?? Space.Default) == service.Space);
+        }
+
+        var space = service.Space == Space.Default ? root : root.Node.Replicas.FirstOrDefault(each => each.Scope.Space == service.Space);
+        var groups = space?.View.Counts?.GroupPositions() ?? [];
+        return part.Kind == Words.Of(PartKind.Handler)
+            && groups.Any(each => each.BlockedKeys > 0 && part.Name == $"{each.Group} of {each.Topic}");
+    }
 
     private static TopicUses TopicsOf(Replica replica) => new(SpaceOf(replica), replica.ServiceLog, replica.ServiceBoard);
 

@@ -83,6 +83,9 @@ internal sealed class EventStep : TimelineStep
     public async Task<GroupStep> GroupAsync(string name) =>
         await GroupsAsync(name) is [var group] ? group : new(_source, this, new(name, DeliveryState.Done), []);
 
+    /// <summary>The commit that has published the event, if it has links.</summary>
+    public async Task<IReadOnlyList<LinkedCommit>> PublishersAsync() => await CommitsAsync(await ReadAsync(), ofHandlers: false);
+
     private static async Task<bool> IsSettledAsync(TimelineSource source, string topic, Event copy) =>
         (await source.AskAsync<SettledCopies>(new SettledCopiesQuery(topic, [copy], source.MayReadTopic))).HasOriginal.Count > 0;
 
@@ -100,7 +103,7 @@ internal sealed class EventStep : TimelineStep
             ? [.. TableStep.AllOf(_source, this, found.Key)]
             : [];
 
-    private async Task<List<GroupStep>> GroupsAsync(string? only)
+    public async Task<List<GroupStep>> GroupsAsync(string? only)
     {
         var linked = await ReadAsync();
         if (linked.Event is null)

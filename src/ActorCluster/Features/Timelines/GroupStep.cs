@@ -15,6 +15,12 @@ internal sealed class GroupStep(TimelineSource source, EventStep handled, GroupS
     private const string Redrive = "group.redrive";
     private const int MaxSearchedBytes = 1 << 20;
 
+    public GroupState State => state;
+
+    public EventStep Event => handled;
+
+    public IReadOnlyList<LinkedCommit> Commits => commits;
+
     public override string Identity => $"group {state.Group}";
 
     public override ActionFilter Actions => new([Redrive], [TargetOf(discards: false), TargetOf(discards: true)], handled.AtUnixMs);
@@ -75,6 +81,7 @@ internal sealed class GroupStep(TimelineSource source, EventStep handled, GroupS
             Note = Excerpts.Join(
                 state.Failing is { } failing ? $"attempt {failing.Failures} has failed" : null,
                 hidesReason && state.Failing is not null ? "only an administrator sees why" : null,
+                state.HoldsKey ? "it holds its key, so later events wait" : null,
                 behind is null ? null : $"behind #{behind} of the same key",
                 isPending && state.IsPaused ? "the group is paused" : null,
                 isPending && state.LacksMembers ? "the group has no members" : null),

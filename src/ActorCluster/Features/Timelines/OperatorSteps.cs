@@ -26,17 +26,24 @@ internal static class OperatorSteps
         return actions;
     }
 
-    /// <summary>Only a caller who may search the trail learns who has acted.</summary>
+    /// <summary>Only a caller who may search the trail learns who has acted. Null for any other, and without a login.</summary>
+    public static string? UserOf(AuditRecord record, TimelineSource source) => record.Caller switch
+    {
+        _ when source.IsRestricted => null,
+        { Name: "", User: AuditCaller.Anonymous } => null,
+        { Name: "", User: var user } => user,
+        var caller => $"{caller.Name} ({caller.User})",
+    };
+
     private static TimelineItem ItemOf(AuditRecord record, TimelineSource source)
     {
-        var (caller, change) = (record.Caller, record.Change);
-        var user = caller.Name == "" ? caller.User : $"{caller.Name} ({caller.User})";
+        var change = record.Change;
         return new(ItemKind.Operator, GroupStep.IsDiscard(change) ? "discard" : change.Action[(change.Subject.Length + 1)..])
         {
             At = TimelineStep.TimeOf(record.Id.AtUnixMs),
             Note = Excerpts.Join(
                 change.Subject == "workflow" ? change.Details : null,
-                source.IsRestricted || user == AuditCaller.Anonymous ? null : $"by {user}",
+                UserOf(record, source) is { } user ? $"by {user}" : null,
                 record.Count > 1 ? $"{record.Count} times" : null),
             Reason = change.OperatorReason == "" ? null : change.OperatorReason,
         };

@@ -11,6 +11,9 @@ internal enum ItemKind
     Delayed,
     Workflow,
     Activity,
+
+    /// <summary>Any other step of a workflow.</summary>
+    Step,
     Signal,
     Saga,
     Schedule,
@@ -52,7 +55,7 @@ internal sealed record TimelineRepair(string Action)
 
 /// <param name="Items">A tree in reading order: each item is followed by its effects, which are one level deeper.</param>
 /// <param name="IsRestricted">Whether the caller's permissions may hide items.</param>
-/// <param name="HasEarlierCauses">Whether the first item has a cause that was left out.</param>
+/// <param name="HasEarlierCauses">Whether the first item has a cause that was left out; for a stream, whether events were.</param>
 internal sealed record TimelineReply(IReadOnlyList<TimelineItem> Items, bool IsRestricted, bool HasEarlierCauses)
 {
     /// <summary>The key of the event, or of the nearest event among the causes, or else of all events. Null if there is none.</summary>

@@ -3,6 +3,7 @@ using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Timelines;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Core.Workflows.Steps;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Timelines;
@@ -44,7 +45,7 @@ internal sealed class WorkflowStep : TimelineStep
     public override string Identity => $"workflow {Item.Id}";
 
     /// <summary>Null if the instance does not exist, or the caller may not read it.</summary>
-    public static async Task<TimelineStep?> FindAsync(TimelineSource source, string id)
+    public static async Task<WorkflowStep?> FindAsync(TimelineSource source, string id)
     {
         var depth = WaitDepth.ForList with { HidesOthers = !source.MayRead(WorkflowPermissions.All) };
         var linked = await source.FindAsync<LinkedWorkflow>(new LinkedWorkflowQuery(id, depth));
@@ -89,6 +90,12 @@ internal sealed class WorkflowStep : TimelineStep
 
         return [.. effects.OrderBy(effect => effect.Item.At)];
     }
+
+    /// <summary>The last attempt at its last activity or wait, which is what has decided its outcome or holds it up.</summary>
+    public async Task<TimelineStep?> LastStepAsync() =>
+        await _source.FindAsync<WorkflowEffects>(new WorkflowEffectsQuery(Item.Id!, Limit: 1)) is { Activities: [.., var last] }
+            ? ActivityOf(last)
+            : null;
 
     private static TimelineItem ItemOf(WorkflowInfo workflow) => new(ItemKind.Workflow, $"{workflow.Name} {workflow.Id}")
     {
@@ -137,19 +144,19 @@ internal sealed class WorkflowStep : TimelineStep
         _ => null,
     };
 
-    private TimelineStep ActivityOf(ActivityAttempt attempt) => new(new(ItemKind.Activity, attempt.Call.Name!)
+    private TimelineStep ActivityOf(ActivityAttempt each)
     {
-        At = TimeOf(attempt.Call.AtUnixMs),
-        State = attempt.Result?.Kind switch
+        var (step, (call, result)) = (each.Step, each.Attempt);
+        var outcome = each.IsLast ? step.OutcomeIn(_isEnded) : StepOutcome.Failed;
+        return new(new(step.Kind == StepKind.Activity ? ItemKind.Activity : ItemKind.Step, Excerpts.Of(step.Name))
         {
-            WorkflowEventKind.ActivityCompleted => "completed",
-            WorkflowEventKind.ActivityFailed => "failed",
-            _ => _isEnded ? "begun" : "waiting",
-        },
-        Note = attempt.Number > 1 ? $"attempt {attempt.Number}" : null,
-        Data = attempt.Result?.Data is { } result ? Excerpts.Of(result) : null,
-        Error = Excerpts.Of(attempt.Result?.Failure),
-    });
+            At = TimeOf(call.AtUnixMs),
+            State = Words.Of(outcome != StepOutcome.Retrying ? outcome : result is null ? StepOutcome.Waiting : StepOutcome.Failed),
+            Note = each.Number > 1 ? $"attempt {each.Number}" : null,
+            Data = each.IsLast && StepValues.ResultOf(step) is { } data ? Excerpts.Of(data) : null,
+            Error = StepValues.ErrorOf(result) is { } error ? Excerpts.Of(error) : null,
+        });
+    }
 
     private TimelineStep SignalOf(LinkedCommit commit)
     {

@@ -71,7 +71,11 @@ internal sealed class HeldCalls(WorkflowService service, Func<ServiceBoard> boar
     public IEnumerable<Concern> Warnings(bool withCauses) => Concern.FirstFew(
         from activity in leads() ? _held : []
         let view = activity.Circuits.Any(circuit => board().Knows(circuit.Breaker.Instance)) ? "services" : "breakers"
-        select new Concern(CircuitText.Held(activity, withCauses), view) { Detailed = CircuitText.Held(activity, withCauses: true) },
+        select new Concern(CircuitText.Held(activity, withCauses), view)
+        {
+            Kind = "circuit",
+            Detailed = CircuitText.Held(activity, withCauses: true),
+        },
         more => new($"calls of {PlainText.Count(more, "more activity", "more activities")} wait behind open circuits", "breakers"));
 
     private readonly record struct Retries(int Instances, int Pausing);

@@ -10,10 +10,8 @@ namespace ActorCluster.Workflows;
 /// <param name="service">The node's workflows.</param>
 /// <param name="held">Is polled with the rest.</param>
 /// <param name="appliedIndex">The last entry in this node's state.</param>
-/// <param name="showsNames">Whether warnings, which need no login, may have the names of workflows and activities.</param>
 /// <param name="time">Paces the scan.</param>
-internal sealed class WorkflowHealth(
-    WorkflowService service, HeldCalls held, Func<long> appliedIndex, Func<bool> showsNames, TimeProvider time)
+internal sealed class WorkflowHealth(WorkflowService service, HeldCalls held, Func<long> appliedIndex, TimeProvider time)
 {
     /// <summary>The pause after a page is this many times as long as its read, so that the scan takes 2% of a core.</summary>
     private const int PausePerRead = 50;
@@ -76,16 +74,17 @@ internal sealed class WorkflowHealth(
         held.Publish();
     }
 
-    public IEnumerable<Concern> Warnings()
+    /// <param name="showsNames">Whether the warnings may have the names of workflows and activities.</param>
+    public IEnumerable<Concern> Warnings(bool showsNames = true)
     {
         var ages = _ages;
         if (ages.Parked > 0)
         {
             var parked = PlainText.Count(ages.Parked, "item of a workflow is", "items of workflows are");
-            yield return new($"{parked} parked: see 'actorcluster workflow parked'", "workers");
+            yield return new($"{parked} parked: see 'actorcluster workflow parked'", "workers") { Kind = Words.Of(WaitProblem.Parked) };
         }
 
-        foreach (var warning in WarningsOfLimits(ages))
+        foreach (var warning in WarningsOfLimits(ages, showsNames))
         {
             yield return warning;
         }
@@ -108,17 +107,18 @@ internal sealed class WorkflowHealth(
             yield return Listed($"{failed} to be rewound, dismissed or purged", WaitProblem.Failed);
         }
 
-        if (Older(ages, isUnserved: true, UnservedWarningAfter) is { } unserved)
+        if (Older(ages, isUnserved: true, UnservedWarningAfter, showsNames) is { } unserved)
         {
             yield return Listed($"no connected worker offers {unserved}", WaitProblem.Unserved);
         }
 
-        if (Older(ages, isUnserved: false, QueueWarningAfter) is { } queued)
+        if (Older(ages, isUnserved: false, QueueWarningAfter, showsNames) is { } queued)
         {
-            yield return new($"workers have had no room for {queued} for over {QueueWarningAfter.Minutes} minutes: add workers", "workers");
+            var text = $"workers have had no room for {queued} for over {QueueWarningAfter.Minutes} minutes: add workers";
+            yield return new(text, "workers") { Kind = "queue" };
         }
 
-        foreach (var warning in held.Warnings(showsNames()))
+        foreach (var warning in held.Warnings(showsNames))
         {
             yield return warning;
         }
@@ -131,9 +131,12 @@ internal sealed class WorkflowHealth(
     }
 
     private static Concern Listed(string text, WaitProblem problem) =>
-        new($"{text}: see 'actorcluster workflow list --problem {Words.Of(problem)}'", $"workflows?problem={Words.Of(problem)}");
+        new($"{text}: see 'actorcluster workflow list --problem {Words.Of(problem)}'", $"workflows?problem={Words.Of(problem)}")
+        {
+            Kind = Words.Of(problem),
+        };
 
-    private IEnumerable<Concern> WarningsOfLimits(WorkAges ages)
+    private IEnumerable<Concern> WarningsOfLimits(WorkAges ages, bool showsNames)
     {
         if (ages.Paused > 0)
         {
@@ -142,7 +145,7 @@ internal sealed class WorkflowHealth(
 
         if (ages.OldestOverrun is { } overrun && AgeOf(overrun.SinceUnixMs) >= OverrunWarningAfter)
         {
-            var attempt = showsNames() ? $"an attempt of activity '{overrun.Name}'" : "an attempt of an activity";
+            var attempt = showsNames ? $"an attempt of activity '{overrun.Name}'" : "an attempt of an activity";
             yield return new($"{attempt} was given up, but still runs and holds a slot: restart its worker, or raise the limit", "workers");
         }
 
@@ -154,7 +157,7 @@ internal sealed class WorkflowHealth(
     }
 
     /// <summary>Names the queues beyond an age; null if there are none.</summary>
-    private string? Older(WorkAges ages, bool isUnserved, TimeSpan age)
+    private string? Older(WorkAges ages, bool isUnserved, TimeSpan age, bool showsNames)
     {
         List<string> names =
         [
@@ -162,7 +165,7 @@ internal sealed class WorkflowHealth(
                 .Select(each => WaitText.Queue(each.Queue)).Order(StringComparer.Ordinal),
         ];
         return names.Count == 0 ? null
-            : !showsNames() ? "some work of workflows"
+            : !showsNames ? "some work of workflows"
             : string.Join(", ", names.Take(MaxNamesShown)) + (names.Count > MaxNamesShown ? " and more" : "");
     }
 

@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Routing;
 using ActorCluster.Services;
 using ActorCluster.Serving;
@@ -28,8 +29,8 @@ internal sealed class WorkflowsFeature : ServedFeature
             });
         var held = new HeldCalls(workflows, () => replica.ServiceBoard, () => replica.View.Member.LeaderRules is not null);
         replica.Scope.OnStop(held.Stop);
-        var health = replica.Services.Add(new WorkflowHealth(
-            workflows, held, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
+        var health = replica.Services.Add(
+            new WorkflowHealth(workflows, held, () => replica.View.Machine.Applied.Index.Value, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
         var dropped = new DroppedSignalLog(replica.System.Log, replica.Time);
@@ -57,11 +58,17 @@ internal sealed class WorkflowsFeature : ServedFeature
             routes.Grpc(RouteScope.TaskHub, WorkerProtocol.Service, WorkersOf, () => WorkersReflection.Descriptor.Services[0]));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        Concerns(replica).Select(warning => warning.Text);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    public override IEnumerable<Concern> Concerns(Replica replica) =>
-        replica.Pause.IsPaused ? [] : replica.WorkflowHealth.Warnings().Select(warning => warning with { Resource = "+workflows/" });
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses)
+    {
+        // The warning of a service that is down says why no worker is connected.
+        var isDown = replica.WorkflowService.Counts is { Workers: 0, Queued: > 0 }
+            && replica.ServiceBoard.HasServiceDown(replica.Scope.Space);
+        return from warning in replica.Pause.IsPaused ? [] : replica.WorkflowHealth.Warnings(withCauses)
+               where !isDown || warning.Kind != Words.Of(WaitProblem.Unserved)
+               select warning with { Resource = "+workflows/" };
+    }
 
     public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
     {

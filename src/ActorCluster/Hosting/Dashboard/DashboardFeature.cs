@@ -1,6 +1,5 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
-using ActorCluster.Core.Auth;
 using ActorCluster.Events;
 using ActorCluster.Events.Routes;
 using ActorCluster.Hosting.Dashboard.Finding;
@@ -42,7 +41,7 @@ internal sealed class DashboardFeature : ServedFeature
         (web with { Scope = RouteScope.Space }).Unlisted("GET", "/ui/api/topics", api => api.TopicsAsync, EventRoutes.OfPrefix, Audited.No);
         routes.Http(RouteScope.Space, replica => new FindApi(replica, replica.Gate))
             .Unlisted("GET", "/ui/api/find", api => api.FindAsync, AnyUser, Audited.No);
-        var readsKeys = Request((caller, context) => caller.Require(KeyAccess.Read, PageKeys.RangeOf(context)));
+        var readsKeys = Request((caller, context) => caller.RequireReadingSome(PageKeys.RangeOf(context)));
         routes.Http(RouteScope.Space, replica => new PageKeys(replica, replica.Leases))
             .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys, Audited.No);
 

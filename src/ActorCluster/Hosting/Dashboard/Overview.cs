@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Health;
 
 namespace ActorCluster.Hosting.Dashboard;
@@ -46,7 +45,7 @@ internal sealed record Overview(
                 IsSevere: true));
         }
 
-        concerns.AddRange([.. OfMembers(members), .. ofFeatures, .. OfBreakers(reports), .. OfWarnings(reports)]);
+        concerns.AddRange([.. OfMembers(members), .. ofFeatures, .. OfWarnings(reports, members)]);
         if (Releases.Difference(reports.Select(report => (report.Name, report.Release))) is { } difference)
         {
             concerns.Add(new(difference));
@@ -64,18 +63,21 @@ internal sealed record Overview(
             ? new Concern($"{member.Name} is {PlainText.Count(member.Lag!.Value, "entry", "entries")} behind")
             : new Concern($"{member.Name} does not answer", IsSevere: true);
 
-    private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => Concern.FirstFew(
-        from report in reports
-        from breaker in report.Breakers
-        where breaker.State == "isolated" || (breaker.State != "closed" && !DeclaredBreaker.IsName(breaker.Name))
-        select new Concern($"Breaker {breaker.Name} at {report.Name} is {(breaker.State == "isolated" ? "isolated" : "open")}", "breakers"),
-        more => new($"{PlainText.Count(more, "more breaker is", "more breakers are")} not closed", "breakers"));
-
-    private static IEnumerable<Concern> OfWarnings(IEnumerable<MemberReport> reports) =>
-        from report in reports
-        from concern in report.Warnings.Select(warning => new Concern(warning)).Concat(report.Concerns)
-        group report.Name by concern into names
-        select names.Key with { Text = $"{string.Join(", ", names)}: {names.Key.Text}" };
+    /// <summary>
+    /// Members count at different moments, so the first one with a warning gives its numbers. A line without a link names the members; a
+    /// link leads to a view that shows them.
+    /// </summary>
+    private static IEnumerable<Concern> OfWarnings(IEnumerable<MemberReport> reports, List<OverviewMember> members)
+    {
+        var ofSilent = members.Where(member => member.Report is null).Select(member => MemberSurvey.WarningOfMissing(member.Name));
+        return from report in reports
+               from concern in Concern.Of(report.Warnings.Except(ofSilent)).Concat(report.Concerns)
+               group (report.Name, Concern: concern) by (concern.View, LastingWarnings.KeyOf(concern.Text)) into same
+               let names = string.Join(", ", same.Select(each => each.Name).Distinct())
+               from line in same
+               where line.Name == same.First().Name
+               select line.Concern.View is null ? line.Concern with { Text = $"{names}: {line.Concern.Text}" } : line.Concern;
+    }
 }
 
 /// <summary>A member; without a report if it does not answer. Its lag is the committed entries that it has not applied.</summary>

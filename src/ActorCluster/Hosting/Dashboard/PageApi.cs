@@ -39,7 +39,8 @@ internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, 
     public async Task TopicsAsync(HttpContext context)
     {
         var (prefix, from) = (context.Request.Query["prefix"].ToString(), context.Request.Query["from"].ToString());
-        var query = new TopicStatusQuery { Prefix = prefix, From = from, Limit = RowsPerPage + 1 };
+        var viewer = new Viewer(gate.GrantsOf(context));
+        var query = new TopicStatusQuery { Prefix = prefix, From = from, Limit = RowsPerPage + 1, Includes = viewer.MayReadTopic };
         var found = ((TopicStatuses)(await replica.ReadAsync(context, query)).Result!).Topics;
         var topics = await Task.WhenAll(found.Take(RowsPerPage).Select(async topic =>
         {
@@ -66,11 +67,12 @@ internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, 
         AuditedCall.NameTarget($"{name} at {at}");
         var member = group.Members.Members.FirstOrDefault(each => each.Name.Name == at)
             ?? throw new BadRequestException($"there is no member '{at}'");
+        var unchanged = await BreakerQuestions.FindUnchangedAsync(peers, member.Name, move, name);
         await ((await peers.AskAsync(member.Name, BreakerQuestions.MoveExisting, new(move, name))).Value switch
         {
             null => HttpReplies.FailAsync(
                 context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{at} does not answer; its breaker may still be moved"),
-            { Breakers: [var moved] } => HttpReplies.WriteAsync(context, moved),
+            { Breakers: [var moved] } => Changes.WriteAsync(context, moved, unchanged),
             _ => HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, "not_found", $"{at} has no breaker '{name}'"),
         });
     }

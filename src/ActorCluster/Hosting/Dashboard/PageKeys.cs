@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Unicode;
+using ActorCluster.Access;
+using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 using ActorCluster.Http;
@@ -17,7 +19,7 @@ internal sealed class PageKeys(IReplica replica, KeyLeases leases)
 {
     public const int ListedBytes = 160;
 
-    /// <summary>The keys that a request reads, and so needs the permission for.</summary>
+    /// <summary>The keys that a request asks for. It gets those of them that its user may read.</summary>
     public static KeyRange RangeOf(HttpContext context)
     {
         if (BytesOf(context, "key") is { Length: > 0 } key)
@@ -33,8 +35,13 @@ internal sealed class PageKeys(IReplica replica, KeyLeases leases)
     public async Task ReadAsync(HttpContext context)
     {
         var range = RangeOf(context);
-        var read = new ReadRange(range) { Limit = PageApi.RowsPerPage + 1, SkipsCount = true };
-        var found = ((RangeQueryResult)(await replica.ReadAsync(context, new RangeQuery(read))).Result!).Range.KeyValues;
+        List<KeyValue> found = [];
+        foreach (var part in ReadableIn(range, context.Features.Get<Caller>()?.Grants).TakeWhile(_ => found.Count <= PageApi.RowsPerPage))
+        {
+            var read = new ReadRange(part) { Limit = PageApi.RowsPerPage + 1 - found.Count, SkipsCount = true };
+            found.AddRange(((RangeQueryResult)(await replica.ReadAsync(context, new RangeQuery(read))).Result!).Range.KeyValues);
+        }
+
         var shown = range.IsSingle ? int.MaxValue : ListedBytes;
         await HttpReplies.WriteAsync(context, new
         {
@@ -66,6 +73,19 @@ internal sealed class PageKeys(IReplica replica, KeyLeases leases)
             ? Encoding.UTF8.GetString(bytes[..length])
             : string.Concat(bytes[..length].ToArray().Select(each => each is >= 0x20 and < 0x7f ? $"{(char)each}" : $"\\x{each:x2}"));
         return length < bytes.Length ? text + "…" : text;
+    }
+
+    private static IEnumerable<KeyRange> ReadableIn(KeyRange range, Grants? grants)
+    {
+        if (grants is null || grants.Allow(KeyAccess.Read, range))
+        {
+            return [range];
+        }
+
+        return from held in grants.Readable
+               where range.Contains(held.Key.Span) || held.Contains(range.Key.Span)
+               let endsFirst = !held.IsOpenEnded && (range.IsOpenEnded || held.End.Span.SequenceCompareTo(range.End.Span) < 0)
+               select new KeyRange(range.Contains(held.Key.Span) ? held.Key : range.Key, endsFirst ? held.End : range.End);
     }
 
     private static string Between(ReadOnlySpan<byte> last, ReadOnlySpan<byte> next) =>

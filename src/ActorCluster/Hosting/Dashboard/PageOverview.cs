@@ -26,12 +26,17 @@ internal sealed class PageOverview(
             .Select(report => gate.ShowsBreakers(context) ? report : report with { Breakers = [] })
             .Select(report => viewer.Monitors ? report : report with { Recent = null, Backups = null })
             .Select(report => report with { Warnings = viewer.Shown(report.Warnings) })
-            .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee).Select(Shown)] });
-        var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), clusterConcerns(viewer));
+            .Select(report => report with { Concerns = [.. report.Concerns.Where(MaySee).Select(Shown)] });
+        var ofCluster = clusterConcerns(viewer.Monitors ? Viewer.Unrestricted : viewer).Select(Shown);
+        var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), ofCluster);
         var rollback = view.Member.Leader is null ? null : formats.Status.Describe();
         overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0, Rollback = rollback };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
 
         Concern Shown(Concern concern) => concern.ShownWith(withCauses);
+
+        // A line without a resource about breakers is the node's, and not this space's.
+        bool MaySee(Concern concern) =>
+            concern is { View: "breakers", Resource: null } ? gate.ShowsBreakers(context) : viewer.MaySee(concern);
     }
 }

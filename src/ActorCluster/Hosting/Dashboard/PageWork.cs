@@ -25,6 +25,7 @@ internal sealed class PageWork(
         {
             views = viewsInUse(viewer).ToList(),
             workflows = viewer.MayRead("+workflows/") ? byStatus : [],
+            definitions = viewer.NamesUnder("+sagas/"),
             sagas = SagaMonitoring.CountsShownTo(viewer, view),
             consumers = GroupTotals.Of(groups),
             groups = Worst(context, groups, GroupsInOverview),

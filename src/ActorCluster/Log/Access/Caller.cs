@@ -79,6 +79,15 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Op
         }
     }
 
+    /// <summary>For a list, which must then leave out what the caller may not read.</summary>
+    public void RequireReadingSome(KeyRange keys)
+    {
+        if (!Grants.AllowReadingAny(keys))
+        {
+            throw Lacks(KeyAccess.Read, Named(keys));
+        }
+    }
+
     /// <summary>Requires an access to every key of a lease. The refusal names none of them.</summary>
     /// <param name="access">The access.</param>
     /// <param name="lease">0 for none.</param>

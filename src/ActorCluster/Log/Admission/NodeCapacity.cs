@@ -45,13 +45,16 @@ internal sealed class NodeCapacity(
     public string? GrowthProblemOf(HeapKind kind) => GrowthProblem ?? view.HeapBudget.ProblemOf(kind, 1);
 
     /// <summary>Returns one warning for each limit that is reached.</summary>
-    public IEnumerable<string> Warnings()
+    public IEnumerable<Concern> Warnings()
     {
         var ofDisk = Disk?.ProblemOf(Limits.Storage) ?? Disk?.ProblemOf(Limits.Reserve);
-        var ofKeys = ProblemOfState(Limits.Keys) ?? view.KeySpace.EarlyWarning(KeyRoom);
+        var ofKeys = ProblemOfState(Limits.Keys);
         var ofQuota = ProblemOfState(Limits.Storage) ?? Quota?.EarlyWarning;
         string?[] problems = [ofKeys, ofDisk, ofQuota, ProblemOf(Limits.Overdraft)];
-        return problems.OfType<string>().Concat(Counts.Warnings());
+        var warnings = Concern.Of(problems.OfType<string>().Concat(Counts.Warnings()));
+        return ofKeys is null && view.KeySpace.EarlyWarning(KeyRoom) is { } early
+            ? warnings.Prepend(new(early) { Kind = "quota" })
+            : warnings;
     }
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, Limits limits, CancellationToken cancellation)

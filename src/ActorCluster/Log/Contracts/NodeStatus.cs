@@ -25,4 +25,7 @@ internal sealed record NodeStatus(
 {
     /// <summary>Problems that need an operator's attention now, with advice on what to do.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The same with the causes that the dashboard shows to root.</summary>
+    public IReadOnlyList<string> DetailedWarnings { get; init; } = [];
 }

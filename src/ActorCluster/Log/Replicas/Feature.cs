@@ -31,11 +31,14 @@ internal abstract class Feature
     /// <summary>The problems that degrade an application's health check, although its node serves. They quote no data.</summary>
     public virtual IEnumerable<string> Degradations(LocalNode node) => [];
 
-    /// <summary>This replica's lines in the dashboard, with links. A line replaces the warning that has the same text.</summary>
-    public virtual IEnumerable<Concern> Concerns(Replica replica) => [];
+    /// <summary>Further <see cref="Warnings"/> of this replica, which have a link into the dashboard or an alert of their own.</summary>
+    public virtual IEnumerable<Concern> Concerns(Replica replica, bool withCauses) => [];
 
-    /// <summary>The dashboard's lines about the replicated state, which is the same at every member.</summary>
+    /// <summary>The warnings about the replicated state, which is the same at every member, as far as a viewer may read it.</summary>
     public virtual IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) => [];
+
+    /// <summary>Whether the default space warns for all spaces. The others then show the feature's lines only in the dashboard.</summary>
+    public virtual bool WarnsForNode => false;
 
     /// <summary>The names of the dashboard's views that have something to show. Only those get a tab.</summary>
     public virtual IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) => [];

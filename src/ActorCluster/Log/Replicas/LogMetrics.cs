@@ -10,11 +10,11 @@ namespace ActorCluster.Replicas;
 internal sealed class LogMetrics(
     NodeSettings settings, NodeView view, InFlightRequests inFlight, JournalHold hold, NodeCheckup checkup, ITimeProvider clock)
 {
-    public IReadOnlyList<Metric> Define(RequestDurations grpc, RequestDurations http, Func<int> countWarnings) =>
+    public IReadOnlyList<Metric> Define(RequestDurations grpc, RequestDurations http, IEnumerable<Metric> ofWarnings) =>
     [
         Gauges("build.info", null, "Always 1; the label names this node's release.",
             () => [new Sample(1, new Tag("release", Releases.Own))], "release"),
-        Gauge("warnings", "{warning}", "Warnings in this node's status.", () => countWarnings()),
+        .. ofWarnings,
         Gauges("disk.free", "By", "Free space on the disk of the data directory.",
             () => checkup.Last.FreeBytes is { } free ? [new Sample(free)] : []),
         Gauges("disk.used", "By", "Used space on the disk of the data directory.",

@@ -16,6 +16,9 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
 {
     private const int RefusalWarningMs = 60_000;
 
+    public static readonly string FullDisk =
+        $"the disk of the data directory is more than {FillLevel.WarningPercent} % full: enlarge it, or delete data";
+
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private readonly HashSet<string> _seenFiles = [];
     private bool _hasSeenSnapshot;
@@ -106,7 +109,7 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
 
         if (disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes) && !IsAmple(space.FreeBytes))
         {
-            warnings.Add($"the disk of the data directory is more than {FillLevel.WarningPercent} % full: enlarge it, or delete data");
+            warnings.Add(FullDisk);
         }
 
         string[] putAside = [.. PutAsideData.Of(settings.DataDirectory).Select(PutAsideData.WarningOf)];

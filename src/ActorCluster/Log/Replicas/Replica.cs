@@ -202,15 +202,29 @@ internal sealed class Replica : IClientCommands
     /// <summary>The current status, without waiting for an actor or another member.</summary>
     public NodeStatus Status()
     {
-        var status = View.Status(System.Scheduler.HighResMonotonicClock);
         var withCauses = Users.ShowsCauses;
-        var ofNode = withCauses ? Node.Checkup.Last.Warnings : Node.Checkup.Last.PublicWarnings;
-        var ofLog = status.Warnings.Concat(Log.Warnings());
-        return status with { Warnings = [.. ofLog, .. ofNode, .. Warnings(withCauses), .. Background.Warnings(withCauses)] };
+        var warnings = AllWarnings.All(withCauses);
+        return View.Status(System.Scheduler.HighResMonotonicClock) with
+        {
+            Warnings = warnings.ConvertAll(warning => warning.ShownWith(withCauses).Text),
+            DetailedWarnings = warnings.ConvertAll(warning => warning.ShownWith(causes: true).Text),
+        };
     }
 
+    public ReplicaWarnings AllWarnings => new(
+        Node.Features.Select(feature => new FeatureWarnings(
+            IsInStatus: IsDefault || !feature.WarnsForNode,
+            withCauses => Concern.Of(feature.Warnings(this, withCauses)).Concat(feature.Concerns(this, withCauses)),
+            () => feature.ClusterConcerns(this, Viewer.Unrestricted))),
+        () => Concern.Of(View.Status(System.Scheduler.HighResMonotonicClock).Warnings.Concat(Log.Warnings()))
+            .Concat(Log.Admission.Capacity.Warnings()),
+        Node.Checkup,
+        withCauses => Background.Warnings(withCauses),
+        () => Users.ShowsCauses);
+
     /// <summary>The warnings of the features.</summary>
-    public IEnumerable<string> Warnings(bool withCauses) => Node.Features.SelectMany(feature => feature.Warnings(this, withCauses));
+    public IEnumerable<string> Warnings(bool withCauses) =>
+        AllWarnings.OfFeatures(withCauses).Select(each => each.ShownWith(withCauses).Text);
 
     /// <summary>Finds the problems of this replica that raise no error. For one thread at a time.</summary>
     public IEnumerable<string> Check() =>
@@ -221,7 +235,7 @@ internal sealed class Replica : IClientCommands
     ];
 
     private IEnumerable<Metric> DefineMetrics() => new LogMetrics(Settings, View, Log.Requests, Log.Hold, Node.Checkup, System.Scheduler)
-        .Define(Metrics.Grpc, Metrics.Http, () => Status().Warnings.Count(text => text != Exposure.InsecureWarning))
+        .Define(Metrics.Grpc, Metrics.Http, AllWarnings.Metrics())
         .Concat(Node.Features.SelectMany(feature => feature.Metrics(this)));
 
     /// <summary>This is not a termination callback, because Akka.NET does not wait for those.</summary>

@@ -91,7 +91,6 @@ internal sealed class ReplicatedLog : IReplica
     [
         .. new[] { _bootstrapObstacle, Losses.Warning, _repair.Damage }.OfType<string>(),
         .. _setup.StartWarnings,
-        .. Admission.Capacity.Warnings(),
     ];
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 
@@ -25,6 +26,17 @@ internal sealed record Viewer(Grants? Grants)
         var names = resource.EndsWith('/') ? NamedPermissions.AllUnder(resource) : NamedPermissions.Named(resource);
         return Grants.Allow(KeyAccess.Read, names);
     }
+
+    public bool MayReadTopic(string topic) => MayRead($"+topics/{topic}");
+
+    /// <summary>The names under a prefix that the viewer's permissions name one by one; empty for one who may read all of them.</summary>
+    public List<string> NamesUnder(string prefix) => MayRead(prefix) ? [] :
+    [
+        .. from range in Grants!.Readable
+           let name = Encoding.UTF8.GetString(range.Key.Span)
+           where name.StartsWith(prefix, StringComparison.Ordinal) && Encoding.UTF8.GetString(range.End.Span) == name + '\0'
+           select name[prefix.Length..],
+    ];
 
     public bool MayReadSome(string prefix) => Grants?.AllowReadingAny(NamedPermissions.AllUnder(prefix)) ?? true;
 

@@ -82,7 +82,9 @@ internal sealed class OpenApiDocument
 
     private object OperationOf(string path, RouteDescription about)
     {
-        var reply = about.IsRead ? _schemas.WithProof(about.Reply) : _schemas.Of(about.Reply);
+        var reply = about.IsRead ? _schemas.With(about.Reply, "proof", typeof(ReadProof))
+            : about.CanBeUnchanged ? _schemas.With(about.Reply, Changes.Field, typeof(string))
+            : _schemas.Of(about.Reply);
         (string?, JsonNode)[] forms = [(about.MediaType ?? MediaTypeOf(about.Reply), reply), (about.AlsoAs, _schemas.Of(typeof(string)))];
         var responses = about.Statuses.ToDictionary(status => $"{status}", status => Content(ReasonPhrases.GetReasonPhrase(status), forms));
         responses["default"] = Content(

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
-using ActorCluster.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
@@ -59,13 +58,13 @@ internal sealed class OpenApiSchemas
         },
     };
 
-    /// <summary>A record as the answer of a read. The proof is optional, because the same record can stand in a list.</summary>
-    public JsonObject WithProof(Type type)
+    /// <summary>A record as a response with one more field. That is optional, because the same record can stand in a list.</summary>
+    public JsonObject With(Type type, string field, Type fieldType)
     {
         var schema = Of(type);
         foreach (var record in type.IsGenericType ? type.GenericTypeArguments : [type])
         {
-            ByName[record.Name]["properties"]!["proof"] = Of(typeof(ReadProof));
+            ByName[record.Name]["properties"]![field] = Of(fieldType);
         }
 
         return schema;

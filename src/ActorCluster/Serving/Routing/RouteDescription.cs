@@ -32,6 +32,9 @@ internal sealed record RouteDescription(string Id, string Summary, Type Reply, T
     /// <summary>It takes the headers of consistency levels, and its answer has a proof.</summary>
     public bool IsRead { get; init; }
 
+    /// <summary>Its response says why, if it has changed nothing.</summary>
+    public bool CanBeUnchanged { get; init; }
+
     /// <summary>Its failures as <c>application/json</c>.</summary>
     public Type Failure { get; init; } = typeof(PlainError);
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using Xunit;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
@@ -116,6 +117,23 @@ public sealed class RetryPolicyTests
         _rig.Pass(PauseMs);
         _rig.Turn("a", Charge(3, "8"));
         Assert.Equal("charge", _rig.Running());
+    }
+
+    [Theory]
+    [InlineData(LogFormat.SafeRules - 1, false)]
+    [InlineData(LogFormat.SafeRules, true)]
+    public void The_result_of_a_skip_is_marked_once_all_members_would_mark_it(int format, bool isMarked)
+    {
+        var rig = new WorkflowRig(isRevised: false);
+        rig.Agree(format);
+        rig.Connect();
+        rig.Start("a");
+        rig.Turn("a", Charge(0, "7"));
+
+        rig.Do(new ResolveWork("a", WorkAction.Skip));
+
+        var result = rig.TurnOf("a").New.Single(each => each.Kind == WorkflowEventKind.ActivityCompleted);
+        Assert.Equal(isMarked, result.Tags?.ContainsKey(WorkflowTags.Skipped) == true);
     }
 
     private static WorkflowEvent Charge(int task, string input) => Activity(task, "charge") with { Data = input };

@@ -27,7 +27,6 @@ public sealed class WarningTests : IAsyncLifetime
         await node.WarnsAsync("more than 80 % of its quota of 500000 bytes");
 
         await _cluster.Nodes[2].StopAsync();
-        await node.WarnsAsync("space a: replicas are missing: this node hears none at n3");
         await node.WarnsAsync("replicas are missing: this node gets no response from n3");
         Assert.Contains("""actorcluster_members_missing{node="n1"} 1""", await node.GetAsync("/metrics"));
 

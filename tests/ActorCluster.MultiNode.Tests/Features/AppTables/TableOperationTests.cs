@@ -67,7 +67,7 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
 
         await DamageRowsAsync<VisitDb>();
         await page.PushAsync("Rebuild…");
-        await page.PushAsync("Rebuild");
+        await page.ConfirmAsync();
         await WaitForRowsAsync<VisitDb>(3);
         var audit = await RunAsync("audit");
         Assert.All(["table.retry", "table.rebuild", "visits/Visit"], text => Assert.Contains(text, audit));
@@ -76,7 +76,8 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
         await RunAsync("publish", "visits", "{}");
         await WaitForAsync("the table is silent", table => table is { State: "silent", Lag: 1 });
         await page.ShowsAsync("Its application has stopped");
-        Assert.Contains("Visit is silent", await RunAsync("status"));
+        await Eventually.HoldsAsync("the service's warning stands for its table", async () => await RunAsync("status") is var status
+            && status.Contains("has no working instance") && !status.Contains("Visit is silent"));
         await RunAsync("table", "forget", "Visit");
         await page.ShowsAsync("No application has reported");
         await browser.ClosePagesAsync();

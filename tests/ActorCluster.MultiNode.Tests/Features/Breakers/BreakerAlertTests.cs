@@ -25,6 +25,7 @@ public sealed class BreakerAlertTests
         await using var prometheus = Prometheus.ScrapingEachSecond($"{cluster.Nodes.Single(node => $"{node.Name}" == open.Node).Http}");
         await prometheus.WhenReadyAsync();
 
-        Assert.Equal($"{open.Node} does not call bank. Its last error: {open.Reason}", await prometheus.WhenPendingAsync("ServiceDown"));
+        var summary = await prometheus.WhenPendingAsync("ServiceDown");
+        Assert.Equal($"The breaker of bank lets no call through. Its last error: {open.Reason}", summary);
     }
 }

@@ -67,7 +67,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => PlaceAsync(shop.Instances[0], "waiting")));
             var alert = shop.Prometheus.WhenFiringAsync("CallsHeld");
             await Task.WhenAll(
-                TimeAsync("the warning", clock, shop.WhenWarnedAsync($"^{Held}{type}$")), TimeAsync("the alert", clock, alert, Alerted));
+                TimeAsync("the warning", clock, shop.WhenWarnedAsync($"^{Held}{type}: ")), TimeAsync("the alert", clock, alert, Alerted));
 
             Assert.EndsWith($"calls of Charge wait behind open circuits. The last error: {type}", await alert);
             Assert.Contains(error, Assert.Single(await shop.Root.ReadOverviewAsync()));
@@ -120,7 +120,7 @@ public sealed class InstanceFaultTests(ShopDeployment shop, ITestOutputHelper ou
         var retired = await shop.Node.RunAsync("service", "retire", "orders", "--user", "root", "--password-file", password);
         Assert.True(retired.ExitCode == 0, $"{retired}");
         await shop.Prometheus.WhenEndedAsync(DownAlert);
-        Assert.Empty(await shop.ReadWarningsAsync());
+        Assert.DoesNotContain(await shop.ReadWarningsAsync(), warning => warning.Contains("service 'orders'"));
         Assert.Empty(await shop.Root.ListServicesAsync());
     }
 

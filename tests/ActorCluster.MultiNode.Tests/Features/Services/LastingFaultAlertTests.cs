@@ -37,8 +37,13 @@ public sealed class LastingFaultAlertTests
                 $"{await cluster.Calls.GetAsync("/v1/tables", default)}".Contains("following", StringComparison.Ordinal));
         }
 
+        // Until then, the service's own warning covers its table.
+        await prometheus.WhenFiringAsync("NoWorkingInstance");
+        await Eventually.HoldsAsync("the service is retired", async () =>
+            (await abandoned.RunAsync("service", "retire", "orders")).ExitCode == 0);
+
         Assert.EndsWith("--problem unserved", await prometheus.WhenFiringAsync("WorkflowsStuck", Longest));
-        Assert.StartsWith("Chrage has waited for a worker", await prometheus.WhenFiringAsync("WorkflowQueueOld", Longest));
+        await prometheus.WhenEndedAsync("WorkflowQueueOld");
         Assert.StartsWith("1 rows are missing", await prometheus.WhenFiringAsync("TableHasParkedStreams", Longest));
         Assert.StartsWith("Table Orders is silent", await prometheus.WhenFiringAsync("TableStands", Longest));
         await shop.StopAsync();

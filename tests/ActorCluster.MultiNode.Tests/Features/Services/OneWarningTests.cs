@@ -47,8 +47,8 @@ public sealed class OneWarningTests : IAsyncLifetime
         await Eventually.HoldsAsync("each node counts the calls", () =>
             _nodes.All(node => node.Node.Replica.WorkflowHealth.Held.All is [{ Waiting: 10 }]));
 
-        await WhenOnlyLineMatchesAsync(_root, $"^n.: {Held}: {Secret}$");
-        await WhenOnlyLineMatchesAsync(_user, $"^n.: {Held}$");
+        await WhenOnlyLineMatchesAsync(_root, $"^{Held}: {Secret}$");
+        await WhenOnlyLineMatchesAsync(_user, $"^{Held}$");
         Assert.Contains(Secret, $"{await _root.Calls.GetAsync(ServiceList.Path, default)}");
         Assert.DoesNotContain(Secret, $"{await _user.Calls.GetAsync(ServiceList.Path, default)}");
         Assert.DoesNotContain(Secret, $"{await _user.Calls.GetAsync("/ui/api/overview", default)}");
@@ -65,7 +65,7 @@ public sealed class OneWarningTests : IAsyncLifetime
         await Eventually.HoldsAsync("the table fails", async () =>
             $"{await _root.Calls.GetAsync("/v1/tables", default)}".Contains("failing", StringComparison.Ordinal));
 
-        await WhenOnlyLineMatchesAsync(_root, "^n1, n2, n3: instance .* of service 'orders' .* its table 'Orders' .*no such table");
+        await WhenOnlyLineMatchesAsync(_root, "^instance .* of service 'orders' .* its table 'Orders' .*no such table");
     }
 
     [Fact]

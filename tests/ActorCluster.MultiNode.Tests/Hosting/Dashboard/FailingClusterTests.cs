@@ -25,8 +25,8 @@ public sealed class FailingClusterTests(Chromium browser, ITestOutputHelper outp
         try
         {
             var page = await browser.OpenAsync($"http://{serving.Http}");
-            await PrintsAsync(terminal, $"Breaker [bank] at {other.Name} is isolated");
-            await page.FollowAsync($"Breaker [bank] at {other.Name} is isolated");
+            await PrintsAsync(terminal, "the breaker of [bank] is isolated");
+            await page.FollowAsync("the breaker of [bank] is isolated");
             await page.PushAsync("Reset");
             await page.ShowsAsync("closed");
             await page.FollowAsync("Overview");

@@ -45,6 +45,17 @@ public sealed class FindTests(PageHost host) : IClassFixture<PageHost>
     }
 
     [Theory]
+    [InlineData("4242", 0)]
+    [InlineData("4242-9f3c", 1)]
+    [InlineData("7d1e-4242-9f3c", 1)]
+    public async Task A_short_text_does_not_match_a_part_of_a_message_id(string text, int hits)
+    {
+        await host.PostAsync("/v1/topics/ids/events?envelope=true", """{"messageId": "7d1e-4242-9f3c", "data": 1}""");
+
+        Assert.Equal($"{hits}", (await CountAsync(user: null, text, HitsOf)).Split(' ')[Array.IndexOf(Kinds, "events")]);
+    }
+
+    [Theory]
     [InlineData("keys")]
     [InlineData("streams")]
     [InlineData("events")]

@@ -34,7 +34,7 @@ public sealed class OverviewTests
     {
         var groups = Enumerable.Range(0, 101).Select(i => new GroupPosition("t", $"g{i}", default) { DeadLetters = i });
         var concerns = Of([Leader, Follower("b"), Follower("c")], groups).Concerns;
-        Assert.Equal("Group g100 of t has 100 dead letters", concerns[0].Text);
+        Assert.StartsWith("Group g100 of t has 100 dead letters", concerns[0].Text);
         Assert.Equal("95 more groups have dead letters", Assert.Single(concerns.Skip(5)).Text);
     }
 

@@ -8,6 +8,8 @@ internal static class PageActions
     public static Task PushAsync(this IPage page, string button) =>
         page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
 
+    public static Task ConfirmAsync(this IPage page) => page.Locator("dialog .primary").ClickAsync();
+
     public static Task FollowAsync(this IPage page, string link) => page.GetByRole(AriaRole.Link, new() { Name = link }).ClickAsync();
 
     public static Task ShowsAsync(this IPage page, string text, string within = "main") =>

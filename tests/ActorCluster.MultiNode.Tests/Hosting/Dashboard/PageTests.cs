@@ -44,10 +44,10 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
             """);
         var page = await browser.OpenAsync($"{host.Application}/ui#/saga?id=waits");
         await page.PushAsync("Signal…");
-        await page.PushAsync("Signal");
+        await page.ConfirmAsync();
         await page.ShowsAsync("waits for timer", ".timeline li:nth-child(2)");
         await page.PushAsync("Skip…");
-        await page.PushAsync("Skip");
+        await page.ConfirmAsync();
         await page.ShowsAsync("done by hand");
         await page.PushAsync("Cancel saga…");
         await page.GetByLabel("Reason").FillAsync("a&b #1+1");
@@ -97,9 +97,9 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await (await reset.Task.WaitAsync(TimeSpan.FromSeconds(30))).ContinueAsync();
 
         await page.PushAsync("Isolate…");
-        await page.PushAsync("Isolate");
+        await page.ConfirmAsync();
         await page.ShowsAsync("Waiting for the answer", "dialog");
-        await page.PushAsync("Back");
+        await page.PushAsync("Leave it");
         await Expect(page.Locator("dialog")).ToHaveCountAsync(0);
         await (await isolate.Task.WaitAsync(TimeSpan.FromSeconds(30))).AbortAsync();
         await page.ShowsAsync("It may have done what you asked", "#toast");
@@ -130,7 +130,9 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         var page = await browser.OpenAsync(host.Own);
         await page.FollowAsync("Group sender of mail has 1 dead letter");
         await page.PushAsync("Redrive…");
-        await page.PushAsync("Redrive");
+        await page.ConfirmAsync();
+        await page.ShowsAsync("No dead letter is open");
+        await page.FollowAsync("mail");
         await page.ShowsAsync("1", "[data-title=Lag]");
 
         await host.PostAsync("/v1/topics/mail/events", $$"""{"type": "{{Markup}}", "data": 2}""");
@@ -164,7 +166,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.FollowAsync("ann & co");
         await page.PushAsync("Erase…");
         await page.Locator("dialog .primary").ClickAsync();
-        await page.ShowsAsync("The events are erased", "#toast");
+        await page.ShowsAsync("1 event is erased", "#toast");
         Assert.Contains("\"events\":[]", await host.Http.GetStringAsync($"{host.Own}/v1/topics/people/stream?key=ann%20%26%20co"));
     }
 
@@ -187,7 +189,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
         await page.PushAsync("Resume");
         await page.ShowsAsync("running");
         await page.PushAsync("Rebuild…");
-        await page.PushAsync("Rebuild");
+        await page.ConfirmAsync();
         await page.ShowsAsync("The rebuild has begun", "#toast");
     }
 
@@ -226,7 +228,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
             await page.PushAsync("Log out");
             await page.LogInAsync("root", TestUsers.Password);
             await page.PushAsync("Skip…");
-            await page.PushAsync("Skip");
+            await page.ConfirmAsync();
             await page.ShowsAsync("compensated", Status);
         }
         finally

@@ -105,7 +105,7 @@ public sealed class RepairPageTests(Chromium browser, MockProvider provider)
         await page.PushAsync($"{button}…");
         FaultyShop.Faults.TryRemove(fault, out _);
         await page.GetByLabel("Reason").FillAsync(reason);
-        await page.PushAsync(button);
+        await page.ConfirmAsync();
         await page.ShowsAsync(reason, ".causes");
     }
 

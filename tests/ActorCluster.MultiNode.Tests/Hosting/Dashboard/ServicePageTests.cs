@@ -36,7 +36,7 @@ public sealed class ServicePageTests(Chromium browser) : VisitService, IClassFix
         PassSilenceTimeout();
         await page.ShowsAsync("has no working instance");
         await page.PushAsync("Retire…");
-        await page.PushAsync("Retire");
+        await page.ConfirmAsync();
         await page.ShowsAsync("No application has called AddActorClusterService.");
         await browser.ClosePagesAsync();
     }

@@ -32,7 +32,7 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await Expect(page.Locator("tbody tr")).ToHaveCountAsync(1);
         await page.Locator("tbody").GetByRole(AriaRole.Link).ClickAsync();
         await page.ShowsAsync("a retry", Waits);
-        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "failed", "attempt 3", "waiting"]);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["retrying", "3 failed attempts"]);
         await page.ShowsAsync("2 earlier attempts", ".timeline");
         await ConfirmAsync(page, "Skip", "Result", "\"by hand\"");
         await page.ShowsAsync("by hand", "[aria-label=Output]");
@@ -49,8 +49,8 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await page.Locator(Waits).GetByRole(AriaRole.Link, new() { Name = "@account@7" }).ClickAsync();
         await page.ShowsAsync("5", "[aria-label=State]");
         await page.Locator("dl").GetByRole(AriaRole.Link, new() { Name = "holder" }).ClickAsync();
-        await Expect(page.Locator(".timeline h3")).ToHaveTextAsync(["Job", "lock of @account@7", "Add of @account@7"]);
-        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "granted", "completed"]);
+        await Expect(page.Locator(".timeline h3")).ToHaveTextAsync(["lock of @account@7", "Add of @account@7"]);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["completed", "completed"]);
         await ConfirmAsync(page, "Cancel");
         await page.ShowsAsync("terminated", Status);
         Assert.Contains("holder Undo", workflows.Calls);
@@ -60,7 +60,7 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await page.GotoAsync($"{host.Own}/#/workflows?status=running");
         await page.PushAsync("Terminate all…");
         await page.ShowsAsync("This would change 3 of 3 matching instances.", "dialog");
-        await page.PushAsync("Terminate all");
+        await page.ConfirmAsync();
         await page.ShowsAsync("Changed 3 of 3", "#toast");
         await page.ShowsAsync("No instance matches.");
         await browser.ClosePagesAsync();
@@ -88,6 +88,6 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
     {
         await page.PushAsync($"{button}…");
         await (field is null ? Task.CompletedTask : page.GetByLabel(field).FillAsync(value));
-        await page.PushAsync(button);
+        await page.ConfirmAsync();
     }
 }

@@ -46,21 +46,21 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         await page.ShowsAsync("127.0.0.1");
         await page.FollowAsync("a/b?");
         await page.ShowsAsync("onerror=alert(1)", ".timeline");
-        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "completed", "fired", "completed", "waiting"]);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["completed", "completed", "completed", "waiting"]);
 
         await page.PushAsync("Skip…");
-        await page.PushAsync("Skip");
+        await page.ConfirmAsync();
         await page.PushAsync("Suspend");
         await page.ShowsAsync("suspended", Status);
         await page.PushAsync("Resume");
         await page.PushAsync("Signal…");
         await page.GetByLabel("Name").FillAsync("paid");
         await page.GetByLabel("Data").FillAsync("42");
-        await page.PushAsync("Signal");
+        await page.ConfirmAsync();
         await page.ShowsAsync("completed", Status);
         await page.ShowsAsync("42", "[aria-label=Output]");
         await page.PushAsync("Purge…");
-        await page.PushAsync("Purge");
+        await page.ConfirmAsync();
         await page.ShowsAsync("Workflows", "main h1");
         await page.ShowsAsync("Ship");
         Assert.Contains("actorcluster_workflows{", await host.Http.GetStringAsync($"{host.Own}/metrics"));
@@ -73,7 +73,7 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         (await host.Http.PutAsync($"{host.Own}/v1/schedules/yearly", new StringContent(body))).EnsureSuccessStatusCode();
         var page = await browser.OpenAsync($"{host.Application}/ops/cluster#/schedules");
         await page.PushAsync("Trigger…");
-        await page.PushAsync("Trigger");
+        await page.ConfirmAsync();
         await page.ShowsAsync("triggered");
         await page.FollowAsync("yearly");
         await page.ShowsAsync("-01-01T03:00:00+01:00");
@@ -91,7 +91,7 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         var page = await browser.OpenAsync($"{host.Application}/ops/cluster#/workflows?tag=shop");
         await page.ShowsAsync("which an operator has paused");
         await page.FollowAsync("held");
-        foreach (var button in new[] { "Cancel…", "Cancel", "Restart…", "Restart" })
+        foreach (var button in new[] { "Cancel…", "Cancel the workflow", "Restart…", "Restart the workflow" })
         {
             await page.PushAsync(button);
         }
@@ -100,7 +100,7 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         var workers = await browser.OpenAsync($"{host.Application}/ops/cluster#/workers");
         await workers.PushAsync("Change…");
         await workers.GetByLabel("At once for each key").FillAsync("3");
-        await workers.PushAsync("Change");
+        await workers.ConfirmAsync();
         await workers.ShowsAsync("At once for each key: 3");
         await workers.Locator("[aria-label=Limits]").GetByText("Resume").ClickAsync();
         await page.ShowsAsync("completed", Status);

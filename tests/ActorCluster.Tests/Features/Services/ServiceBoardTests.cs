@@ -96,8 +96,8 @@ public sealed class ServiceBoardTests
                 "instance c of service 'orders' is failing: its worker 'workflows' lacks a permission",
             ],
             WarningsOf(withCauses: false));
-        Assert.True(_board.All.Single().Explains("Orders"));
-        Assert.False(_board.All.Single().Explains("Bills"));
+        Assert.True(_board.All.Single().Explains("Orders", isSilent: false));
+        Assert.False(_board.All.Single().Explains("Bills", isSilent: false));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed record SearchQuery(string Topic, int MaxEvents, long MaxBytes) :
 
     public FilterRules? Filter { get; init; }
 
-    /// <summary>Must be in the key, the type, the message ID, a header's value or the data.</summary>
+    /// <summary>Must be in the key, the type, a header's value or the data. Only a long or whole text matches a generated ID.</summary>
     public TextPattern? Text { get; init; }
 
     public long SinceUnixMs { get; init; } = long.MinValue;

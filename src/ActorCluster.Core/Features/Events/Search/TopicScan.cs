@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Records;
@@ -16,6 +17,7 @@ internal sealed class TopicScan(SearchQuery query, SearchedTopic topic, IStoreRe
     private const int CostOfEvent = 256;
     private const int CostOfLookup = 1024;
     private const int MaxSampled = 200;
+    private const int MinPartOfId = 8;
 
     private readonly EventLog _log = topic.Log;
     private readonly List<Event> _hits = [];
@@ -43,8 +45,19 @@ internal sealed class TopicScan(SearchQuery query, SearchedTopic topic, IStoreRe
     }
 
     private static bool Contains(Event each, TextPattern text) =>
-        text.IsIn(each.Key) || text.IsIn(each.Type) || text.IsIn(each.MessageId) || text.IsIn(each.Data.Span)
-        || (each.Headers.Count > 0 && each.Headers.Values.Any(value => text.IsIn(value)));
+        text.IsIn(each.Key) || text.IsIn(each.Type) || IsInId(each.MessageId, text) || text.IsIn(each.Data.Span)
+        || (each.Headers.Count > 0 && each.Headers.Any(header => IsInHeader(header.Key, header.Value, text)));
+
+    /// <summary>A short text such as 42 is in many generated IDs by chance.</summary>
+    private static bool IsInId(string id, TextPattern text) =>
+        (text.Text.Length >= MinPartOfId || text.Text.Length == id.Length) && text.IsIn(id);
+
+    private static bool IsInHeader(string name, string value, TextPattern text) => name switch
+    {
+        "dead-letter-offset" or DeadLetterEvents.AttemptsHeader => false,
+        "traceparent" or "tracestate" or "dead-letter-history" => IsInId(value, text),
+        _ => name.StartsWith("actorcluster-", StringComparison.Ordinal) ? IsInId(value, text) : text.IsIn(value),
+    };
 
     /// <summary>A decoded event is a slice of its chunk, and would keep all of that in memory.</summary>
     private static Event CopyOf(Event each) => each with

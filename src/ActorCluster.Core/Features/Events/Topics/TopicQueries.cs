@@ -16,6 +16,9 @@ internal sealed record TopicStatusQuery(string? Topic = null) : EventQuery
 
     /// <summary>Of all: at most so many.</summary>
     public int Limit { get; init; } = int.MaxValue;
+
+    /// <summary>Of all: only those whose names this accepts.</summary>
+    public Func<string, bool> Includes { get; init; } = _ => true;
 }
 
 /// <summary>Topics, ordered by name.</summary>

@@ -18,6 +18,7 @@ internal sealed class WaitText(bool hidesOthers)
     public static string Work(WorkKind kind, string name) => kind switch
     {
         WorkKind.Turn => $"workflow '{name}'",
+        WorkKind.Activity when name == WorkflowNames.Commit => "its commit",
         WorkKind.Activity => $"activity '{name}'",
         WorkKind.Entity => $"entity '{name}'",
         _ => $"signal '{name}'",

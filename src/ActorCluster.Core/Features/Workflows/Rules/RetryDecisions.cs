@@ -11,11 +11,11 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal static class RetryDecisions
 {
     public static WorkflowEvent AddTo(WorkflowEvent fired, string activity, WorkflowEvent result) =>
-        fired with { Name = activity, Data = result.Data, Failure = result.Failure };
+        fired with { Name = activity, Data = result.Data, Failure = result.Failure, Tags = result.Tags };
 
     /// <summary>The event as a history keeps it.</summary>
     public static WorkflowEvent RemoveFrom(WorkflowEvent item) =>
-        HasDecision(item) ? item with { Name = null, Data = null, Failure = null } : item;
+        HasDecision(item) ? item with { Name = null, Data = null, Failure = null, Tags = null } : item;
 
     /// <summary>The results by the numbers of their actions. Branches that call one activity are told apart by their inputs.</summary>
     /// <param name="read">The events that a turn has read.</param>
@@ -51,6 +51,7 @@ internal static class RetryDecisions
 
     private static bool HasDecision(WorkflowEvent item) => item is { Kind: WorkflowEventKind.TimerFired, Name: not null };
 
-    private static WorkflowEvent ResultIn(WorkflowEvent fired) =>
-        fired.Failure is { } failure ? Activities.Failed(failure) : new(WorkflowEventKind.ActivityCompleted) { Data = fired.Data };
+    private static WorkflowEvent ResultIn(WorkflowEvent fired) => fired.Failure is { } failure
+        ? Activities.Failed(failure)
+        : new(WorkflowEventKind.ActivityCompleted) { Data = fired.Data, Tags = fired.Tags };
 }

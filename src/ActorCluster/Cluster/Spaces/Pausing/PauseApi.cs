@@ -17,16 +17,16 @@ internal sealed class PauseApi(PlanView plans, PauseView pause)
             new("getPauses", "Shows whether the cluster or any space is paused", typeof(PauseStatus)));
         web.Strict("PUT", "/v1/cluster/pause", api => context => api.SetAsync(context, space: null, isPaused: true), Root,
             Audited.As("cluster.pause"),
-            new("pauseCluster", "Stops the automatic work of all spaces", typeof(PauseStatus)));
+            new("pauseCluster", "Stops the automatic work of all spaces", typeof(PauseStatus)) { CanBeUnchanged = true });
         web.Strict("DELETE", "/v1/cluster/pause", api => context => api.SetAsync(context, space: null, isPaused: false), Root,
             Audited.As("cluster.resume"),
-            new("resumeCluster", "Resumes all spaces that were not paused by name", typeof(PauseStatus)));
+            new("resumeCluster", "Resumes all spaces that were not paused by name", typeof(PauseStatus)) { CanBeUnchanged = true });
         web.Strict("PUT", "/v1/spaces/{space}/pause", api => context => api.SetSpaceAsync(context, isPaused: true), Root,
             Audited.As("space.pause"),
-            new("pauseSpace", "Stops a space's automatic work", typeof(PauseStatus)));
+            new("pauseSpace", "Stops a space's automatic work", typeof(PauseStatus)) { CanBeUnchanged = true });
         web.Strict("DELETE", "/v1/spaces/{space}/pause", api => context => api.SetSpaceAsync(context, isPaused: false), Root,
             Audited.As("space.resume"),
-            new("resumeSpace", "Resumes a space", typeof(PauseStatus)));
+            new("resumeSpace", "Resumes a space", typeof(PauseStatus)) { CanBeUnchanged = true });
     }
 
     private async Task ShowAsync(HttpContext context)
@@ -56,9 +56,12 @@ internal sealed class PauseApi(PlanView plans, PauseView pause)
 
     private async Task SetAsync(HttpContext context, string? space, bool isPaused)
     {
+        await plans.ReadAsync(Consistency.Linearizable, context.RequestAborted);
+        var wasSo = (space is null ? pause.IsClusterPaused : pause.Spaces.Contains(space)) == isPaused;
         await plans.PauseAsync(space, isPaused, context.RequestAborted);
-        await ReplyAsync(context);
+        await ReplyAsync(context, wasSo ? Changes.OfPause(space is null ? "the cluster" : $"space {space}", isPaused) : null);
     }
 
-    private Task ReplyAsync(HttpContext context) => HttpReplies.WriteAsync(context, new PauseStatus(pause.IsClusterPaused, pause.Spaces));
+    private Task ReplyAsync(HttpContext context, string? unchanged = null) =>
+        Changes.WriteAsync(context, new PauseStatus(pause.IsClusterPaused, pause.Spaces), unchanged);
 }

@@ -9,6 +9,8 @@ internal sealed class PauseFeature : ServedFeature
 {
     private const int MaxNamesShown = 10;
 
+    public override bool WarnsForNode => true;
+
     public override void Start(Replica replica)
     {
         var runner = replica.Background;

@@ -55,9 +55,9 @@ internal static class EventRoutes
     public static AccessRule OfGroup { get; } =
         Request(ValueTask (caller, context) => CheckGroupAsync(caller, context.RouteValue("topic"), context.RouteValue("group")));
 
-    /// <summary>For a list of the topics that have the query's prefix.</summary>
+    /// <summary>For a list of the topics that have the query's prefix. It must leave out those that the caller may not read.</summary>
     public static AccessRule OfPrefix { get; } =
-        Request((caller, context) => caller.Require(KeyAccess.Read, AllUnder($"+topics/{context.Request.Query["prefix"]}")));
+        Request((caller, context) => caller.RequireReadingSome(AllUnder($"+topics/{context.Request.Query["prefix"]}")));
 
     private static AccessRule OfManager { get; } = Request((caller, context) => caller.RequireManager(context.Topic()));
 
@@ -190,15 +190,19 @@ internal static class EventRoutes
         web.Strict("POST", Group + "/seek", api => api.SeekAsync, OfGroup, Audited.As("group.seek"),
             new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
         web.Strict("POST", Group + "/pause", api => context => api.PauseAsync(context, isPaused: true), OfGroup, Audited.As("group.pause"),
-            new("pauseGroup", "Stops a group's deliveries", typeof(PositionReply)));
+            new("pauseGroup", "Stops a group's deliveries", typeof(PositionReply)) { CanBeUnchanged = true });
         web.Strict("POST", Group + "/resume", api => context => api.PauseAsync(context, isPaused: false), OfGroup,
             Audited.As("group.resume"),
-            new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)));
+            new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)) { CanBeUnchanged = true });
         web.Strict("POST", Group + "/dismiss", api => api.DismissAsync, OfGroup, Audited.As("group.dismiss"),
-            new("dismissMissedEvents", "Resets a group's count of missed events, and so ends their warning", typeof(PositionReply)));
+            new("dismissMissedEvents", "Resets a group's count of missed events, and so ends their warning", typeof(PositionReply))
+            {
+                CanBeUnchanged = true,
+            });
         web.Strict("POST", Group + "/redrive", api => api.RedriveAsync, OfGroup, Audited.As("group.redrive"),
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {
+                CanBeUnchanged = true,
                 IsBodyOptional = true,
             });
         web.Route("POST", Group + "/fetch", api => api.FetchAsync, OfGroup with { MayWait = true }, Audited.No,

@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kafka.Transactions;
@@ -14,7 +15,9 @@ internal sealed class EventsApi(IReplica replica, TopicService topics, RequestSe
     public async Task TopicsAsync(HttpContext context)
     {
         var page = NamePage.Of(context);
-        var answer = await replica.ReadAsync(context, new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead });
+        var query = new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead };
+        var viewer = new Viewer(context.Features.Get<Caller>()?.Grants);
+        var answer = await replica.ReadAsync(context, query with { Includes = viewer.MayReadTopic });
         var found = ((TopicStatuses)answer.Result!).Topics;
         var reply = new TopicsReply(found.Take(page.Limit), page.Next(found, each => each.Topic), IgnoredNames.InDescribedQuery(context));
         await HttpReads.WriteAsync(context, answer, reply);

@@ -118,14 +118,16 @@ internal sealed class GroupsApi(
 
     public async Task PauseAsync(HttpContext context, bool isPaused)
     {
+        var wasSo = (await FindAsync(context))?.IsPaused == isPaused;
         var changed = await ChangeAsync(context, new PauseGroup(context.Topic(), context.Group(), isPaused));
-        await HttpReplies.WriteAsync(context, new PositionReply(changed.Position.Value));
+        await Changes.WriteAsync(context, new PositionReply(changed.Position.Value), wasSo ? Changes.OfPause("the group", isPaused) : null);
     }
 
     public async Task DismissAsync(HttpContext context)
     {
+        var unchanged = await FindAsync(context) is { Missed: 0 } ? "the group had no missed events" : null;
         var changed = await ChangeAsync(context, new DismissMissed(context.Topic(), context.Group()));
-        await HttpReplies.WriteAsync(context, new PositionReply(changed.Position.Value));
+        await Changes.WriteAsync(context, new PositionReply(changed.Position.Value), unchanged);
     }
 
     public async Task RedriveAsync(HttpContext context)
@@ -133,7 +135,8 @@ internal sealed class GroupsApi(
         var body = await context.BodyAsync<RedriveBody>();
         var redriven = await topics.Calls.RedriveAsync(
             context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
+        var unchanged = redriven is { Count: 0, Gone: 0 } && body.Offsets is not [] ? "none was left of the group's dead letters" : null;
+        await Changes.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone), unchanged);
     }
 
     public async Task FetchAsync(HttpContext context)
@@ -164,6 +167,13 @@ internal sealed class GroupsApi(
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
         var answer = await topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
+    }
+
+    private async Task<GroupStatus?> FindAsync(HttpContext context)
+    {
+        var query = new GroupStatusQuery(context.Topic(), context.Group());
+        var answer = await replica.ReadAsync(query, Consistency.Linearizable, context.RequestAborted);
+        return (answer.Result as GroupStatuses)?.Groups.FirstOrDefault();
     }
 
     /// <summary>A Kafka group has its members for all its topics together.</summary>

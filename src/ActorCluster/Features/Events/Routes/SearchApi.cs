@@ -1,5 +1,8 @@
+using System.Text.Json.Serialization;
+using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Search;
 using ActorCluster.Http;
 using ActorCluster.Routing;
@@ -9,7 +12,7 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Events.Routes;
 
 /// <summary>Searches a topic over HTTP. Each request is one step, so a client cancels by not asking, and continues at any node.</summary>
-internal sealed class SearchApi(IReplica replica, TopicService topics, TimeProvider time)
+internal sealed class SearchApi(IReplica replica, TopicService topics, AccessGate gate, TimeProvider time)
 {
     public static void Declare(HttpRoutes<SearchApi> web) => web.Strict(
         "GET", "/v1/topics/{topic}/search", api => api.SearchAsync, Needs(KeyAccess.Read, "+topics/{topic}") with { MayWait = true },
@@ -42,7 +45,20 @@ internal sealed class SearchApi(IReplica replica, TopicService topics, TimeProvi
         var events = step.Hits.Select(hit => new EventReply(hit.Event, Kafka: hit.Kafka));
         var lost = step.Lost is null ? 0 : step.Lost.Last - step.Lost.First + 1;
         var reply = new SearchReply(events, step.Scanned, step.Rest.Length, request.CursorAfter(step), lost, [.. Warnings(request, step)]);
-        await HttpReads.WriteAsync(context, answer, reply);
+        await HttpReads.WriteAsync(context, answer, reply with { Settled = await FindSettledAsync(context, request.Query.Topic, step) });
+    }
+
+    private async Task<long[]?> FindSettledAsync(HttpContext context, string topic, SearchStep step)
+    {
+        var copies = step.Hits.Select(hit => hit.Event).Where(each => DeadLetterEvents.OriginOf(each) is not null).ToList();
+        if (copies.Count == 0)
+        {
+            return null;
+        }
+
+        var viewer = new Viewer(gate.GrantsOf(context));
+        var query = new SettledCopiesQuery(topic, copies, viewer.MayReadTopic);
+        return [.. (await topics.Calls.AskAsync<SettledCopies>(query, Consistency.Local, context.RequestAborted)).HasOriginal.Keys];
     }
 
     private static Rejection? RejectionOf(SearchRequest request, SearchStep step)
@@ -91,4 +107,9 @@ internal sealed class SearchApi(IReplica replica, TopicService topics, TimeProvi
 }
 
 internal sealed record SearchReply(
-    IEnumerable<EventReply> Events, long Scanned, long Remaining, string? Cursor, long Lost, string[] Warnings);
+    IEnumerable<EventReply> Events, long Scanned, long Remaining, string? Cursor, long Lost, string[] Warnings)
+{
+    /// <summary>In a dead-letter topic: the offsets of the events that were redriven or discarded since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? Settled { get; init; }
+}

@@ -39,7 +39,11 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         web.Strict("GET", Path, api => api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("readStream", "Reads one key's events and version", typeof(StreamReply)) { Query = Reading, IsRead = true });
         web.Strict("DELETE", Path, api => api.EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"), Audited.As("stream.erase"),
-            new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply)) { Query = [Key] });
+            new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply))
+            {
+                Query = [Key],
+                CanBeUnchanged = true,
+            });
         web.Strict("PUT", Path + "/snapshot", api => api.SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"), Audited.No,
             new("saveStreamSnapshot", "Stores a snapshot of a key's stream", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
         web.Strict("GET", "/v1/topics/{topic}/erasures", api => api.ListErasuresAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
@@ -85,7 +89,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
     public async Task EraseAsync(HttpContext context)
     {
         var erased = await topics.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new ErasedReply(erased));
+        await Changes.WriteAsync(context, new ErasedReply(erased), erased == 0 ? "the key had no events" : null);
     }
 
     public async Task ListErasuresAsync(HttpContext context)

@@ -43,10 +43,10 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
             new("getReadModel", "Shows a read model at all members", typeof(Client.ReadModelReports)));
         web.Route("POST", "/v1/read-models/{name}/pause", api => context => api.AnswerAsync(context, ModelMove.Pause), Root,
             Audited.BesideLog("read-model.pause"),
-            new("pauseReadModel", "Pauses a read model", typeof(Client.ReadModelReports)));
+            new("pauseReadModel", "Pauses a read model", typeof(Client.ReadModelReports)) { CanBeUnchanged = true });
         web.Route("POST", "/v1/read-models/{name}/resume", api => context => api.AnswerAsync(context, ModelMove.Resume), Root,
             Audited.BesideLog("read-model.resume"),
-            new("resumeReadModel", "Resumes a read model", typeof(Client.ReadModelReports)));
+            new("resumeReadModel", "Resumes a read model", typeof(Client.ReadModelReports)) { CanBeUnchanged = true });
         web.Route("POST", "/v1/read-models/{name}/skip", api => context => api.AnswerAsync(context, ModelMove.Skip), Root,
             Audited.BesideLog("read-model.skip"),
             new("skipReadModelEvent", "Skips the event at which it has failed", typeof(Client.ReadModelReports)));
@@ -81,11 +81,12 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
         {
             // The server leaves an escaped slash as it came.
             var name = (context.Request.RouteValues["name"] as string)?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+            var unchanged = await FindUnchangedAsync(move, name, context.RequestAborted);
             var all = await controls.AskAsync(move, name, context.RequestAborted);
             var viewer = new Viewer(gate.GrantsOf(context));
             all = all with { ReadModels = [.. all.ReadModels.Where(report => IsShownTo(viewer, report))] };
-            await HttpReplies.WriteAsync(
-                context, gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
+            var shown = gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all;
+            await Changes.WriteAsync(context, shown, unchanged);
         }
         catch (ActorClusterException refusal)
         {
@@ -97,6 +98,19 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
             };
             await HttpReplies.FailAsync(context, status, refusal.Code, refusal.Message);
         }
+    }
+
+    private async Task<string?> FindUnchangedAsync(ModelMove move, string? name, CancellationToken cancellation)
+    {
+        if (move is not (ModelMove.Pause or ModelMove.Resume))
+        {
+            return null;
+        }
+
+        var isPaused = move == ModelMove.Pause;
+        var before = await controls.AskAsync(ModelMove.None, name, cancellation);
+        var wasSo = before.Unreachable is [] && before.ReadModels.All(model => model.State == "paused" == isPaused);
+        return wasSo ? Changes.OfPause("the read model", isPaused) : null;
     }
 
     /// <summary>The query itself checks the permissions for single tables.</summary>

@@ -47,18 +47,20 @@ internal static class SagaRoutes
         web.Route("DELETE", "/v1/sagas/{id}", api => api.DeleteAsync, Root, Audited.As("saga.delete"),
             new("deleteSaga", "Deletes a saga that has ended", typeof(SagaMoved)));
         web.Route("POST", "/v1/sagas/{id}/retry", api => api.RetryAsync, OfSaga(KeyAccess.Write), Audited.As("saga.retry"),
-            new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"] });
+            new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"], CanBeUnchanged = true });
         web.Route("POST", "/v1/sagas/{id}/skip", api => api.SkipAsync, OfSaga(KeyAccess.Write), Audited.As("saga.skip"),
             new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
             {
+                CanBeUnchanged = true,
                 Query = [QueryParameter.Required("step"), OfAction],
                 IsBodyOptional = true,
             });
         web.Route("POST", "/v1/sagas/{id}/cancel", api => api.CancelAsync, OfSaga(KeyAccess.Write), Audited.As("saga.cancel"),
-            new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] });
+            new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"], CanBeUnchanged = true });
         web.Route("POST", "/v1/sagas/{id}/signal", api => api.SignalAsync, OfSaga(KeyAccess.Write), Audited.No,
             new("signalSaga", "Sends a signal; the body is its data", typeof(SagaMoved), typeof(JsonElement))
             {
+                CanBeUnchanged = true,
                 Query = [QueryParameter.Required("name")],
                 IsBodyOptional = true,
             });

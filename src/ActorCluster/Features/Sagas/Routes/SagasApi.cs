@@ -227,8 +227,10 @@ internal sealed class SagasApi(IReplica replica, SagaService sagas, TimeProvider
 
     private static Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
     {
-        var status = answer.EnsureSuccess().Results[0].SagaAdvanced.Status.ToLowerInvariant();
-        return HttpReplies.WriteAsync(context, new JsonObject { ["id"] = IdOf(context), ["status"] = status }.WithWarnings(warnings));
+        var moved = answer.EnsureSuccess().Results[0].SagaAdvanced;
+        var status = moved.Status.ToLowerInvariant();
+        var reply = new JsonObject { ["id"] = IdOf(context), ["status"] = status }.WithWarnings(warnings);
+        return Changes.WriteAsync(context, reply, moved.IsUnchanged ? $"the saga is {status}, and there was nothing to do" : null);
     }
 
     /// <summary>The saga once it has ended or the time is over; null where nobody can say: then it is as if nobody had waited.</summary>

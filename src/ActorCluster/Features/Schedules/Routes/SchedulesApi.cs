@@ -39,16 +39,16 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
             new("deleteSchedule", "Deletes a schedule; its runs go on", typeof(ScheduleDeleted)));
         web.Strict("POST", $"{One}/pause", api => context => api.PauseAsync(context, isPaused: true), Needs(ReadWrite, Permission),
             Audited.As("schedule.pause"),
-            new("pauseSchedule", "Stops a schedule from firing", typeof(ScheduleReply)));
+            new("pauseSchedule", "Stops a schedule from firing", typeof(ScheduleReply)) { CanBeUnchanged = true });
         web.Strict("POST", $"{One}/resume", api => context => api.PauseAsync(context, isPaused: false), Needs(ReadWrite, Permission),
             Audited.As("schedule.resume"),
-            new("resumeSchedule", "Lets a schedule fire again from now on", typeof(ScheduleReply)));
+            new("resumeSchedule", "Lets a schedule fire again from now on", typeof(ScheduleReply)) { CanBeUnchanged = true });
         web.Strict("POST", $"{One}/trigger", api => api.TriggerAsync, Needs(ReadWrite, Permission), Audited.As("schedule.trigger"),
             new("triggerSchedule", "Fires a schedule now", typeof(ScheduleTriggered)));
     }
 
     private static void CheckList(Caller caller, HttpContext context) =>
-        caller.Require(Read, NamedPermissions.AllUnder($"+schedules/{context.Request.Query["prefix"]}"));
+        caller.RequireReadingSome(NamedPermissions.AllUnder($"+schedules/{context.Request.Query["prefix"]}"));
 
     private static async ValueTask CheckPutAsync(Caller caller, HttpContext context)
     {
@@ -64,7 +64,9 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
     private async Task ListAsync(HttpContext context)
     {
         var (query, limit) = (context.Request.Query, Choices.Count(context, "limit", 100, 1, LargestPage));
-        var answer = await replica.ReadAsync(context, new SchedulesQuery(query["prefix"].ToString(), query["after"].ToString(), limit + 1));
+        var viewer = new Viewer(context.Features.Get<Caller>()?.Grants);
+        var page = new SchedulesQuery(query["prefix"].ToString(), query["after"].ToString(), limit + 1);
+        var answer = await replica.ReadAsync(context, page with { Includes = name => viewer.MayRead($"+schedules/{name}") });
         var found = ((FoundSchedules)answer.Result!).Schedules;
         var shown = found.Take(limit).Select(schedule => ToReply(schedule, next: 1, recent: 1));
         await HttpReads.WriteAsync(context, answer, new SchedulePage([.. shown], found.Count > limit ? found[limit - 1].Name : null));
@@ -101,8 +103,11 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
 
     private async Task PauseAsync(HttpContext context, bool isPaused)
     {
-        var changed = await schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
-        await HttpReplies.WriteAsync(context, ToReply(changed!, NextShown));
+        var name = context.NameInPath("name");
+        var before = await replica.ReadAsync(new ScheduleQuery(name), Consistency.Linearizable, context.RequestAborted);
+        var changed = await schedules.ChangeAsync(new PauseSchedule(name, isPaused), context.RequestAborted);
+        var wasSo = before.Result is FoundSchedules { Schedules: [var found] } && found.IsPaused == isPaused;
+        await Changes.WriteAsync(context, ToReply(changed!, NextShown), wasSo ? Changes.OfPause("the schedule", isPaused) : null);
     }
 
     /// <summary>The run has the caller's permissions. They are checked here, against the very action that is performed.</summary>

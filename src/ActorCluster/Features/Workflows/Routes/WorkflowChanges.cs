@@ -47,6 +47,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
         var parkedChange = new RetryParkedWork(id) { Skips = action != WorkAction.Retry };
         int changed;
         string? outcome = null;
+        string? delay = null;
         if (WorkflowNames.IsEntity(id))
         {
             changed = isPlain
@@ -75,10 +76,11 @@ internal sealed class WorkflowChanges(WorkflowService service)
 
             var changes = chosen.Select(wait => Guarded(found, ChangeOf(id, wait, action, text)));
             changed = (await SubmitAsync([.. changes], text, context.RequestAborted)).Sum();
+            delay = action == WorkAction.Retry && changed > 0 ? (await ObstaclesAsync(context)).Of(found, chosen) : null;
             outcome = action == WorkAction.Skip && chosen is [var first, ..] ? OutcomeOfSkip(first, text) : null;
         }
 
-        await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, changed) { Outcome = outcome });
+        await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, changed) { Outcome = outcome, Delay = delay });
     }
 
     /// <summary>Changes one page of instances. Each is changed only if it still has the execution that was read.</summary>
@@ -92,6 +94,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
         var isDryRun = FlagOf(context, "dryRun");
         List<WorkflowOperation> operations = [.. plans.SelectMany(plan => plan.Operations.Select(each => Guarded(plan.Instance, each)))];
         var counts = isDryRun ? [] : await SubmitAsync(operations, TextOf(context, "reason"), context.RequestAborted);
+        var retries = change == BulkChange.Retry ? await ObstaclesAsync(context) : null;
         List<BulkItemReply> items = [];
         var done = 0;
         foreach (var (instance, planned) in plans)
@@ -99,7 +102,8 @@ internal sealed class WorkflowChanges(WorkflowService service)
             var obstacle = planned.Count == 0 ? ObstacleOf(instance, change)
                 : isDryRun || counts.GetRange(done, planned.Count).Sum() > 0 ? null
                 : "has changed in the meantime";
-            items.Add(new(instance.Id, instance.Name, IsChanged: obstacle is null, obstacle));
+            var delay = obstacle is null ? retries?.Of(instance, instance.Waits.Where(query.Selects)) : null;
+            items.Add(new(instance.Id, instance.Name, IsChanged: obstacle is null, obstacle) { Delay = delay });
             done += planned.Count;
         }
 
@@ -217,6 +221,8 @@ internal sealed class WorkflowChanges(WorkflowService service)
 
     private static WorkflowOperation Guarded(WorkflowInfo instance, WorkflowOperation change) =>
         new GuardedChange(instance.Id, instance.ExecutionId, change);
+
+    private Task<RetryObstacles> ObstaclesAsync(HttpContext context) => RetryObstacles.ReadAsync(service, context.RequestAborted);
 
     private async Task<WorkflowInfo> FindAsync(string id, CancellationToken cancellation)
     {

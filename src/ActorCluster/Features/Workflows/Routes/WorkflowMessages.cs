@@ -28,6 +28,10 @@ internal sealed record WorkflowChangeReply(string Id, int Changed)
     /// <summary>After a skip of open activities, what the workflow's code gets.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Outcome { get; init; }
+
+    /// <summary>After a retry, why the new attempt cannot begin yet, such as "waits for the circuit of activity 'Pay'".</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Delay { get; init; }
 }
 
 internal sealed record WorkflowFailureReply(string Type, string Message, string? StackTrace)
@@ -78,11 +82,18 @@ internal sealed record HistoryEventReply(
     string Kind, DateTimeOffset At, int? TaskId, string? Name, string? Target, DateTimeOffset? DueAt, string? Data,
     WorkflowFailureReply? Failure, string? RequestId, IReadOnlyList<string>? LockSet)
 {
+    /// <summary>Whether the result is an operator's, who has skipped the activity.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSkipped { get; init; }
+
     public static HistoryEventReply Of(WorkflowEvent each) => new(
         JsonNamingPolicy.CamelCase.ConvertName(each.Kind.ToString()), DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs),
         each.TaskId < 0 ? null : each.TaskId, NamedCommits.NameOf(each), each.Target,
         each.DueUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(each.DueUnixMs) : null, each.Data,
-        WorkflowFailureReply.Of(each.Failure), each.RequestId, each.LockSet);
+        WorkflowFailureReply.Of(each.Failure), each.RequestId, each.LockSet)
+    {
+        IsSkipped = each.Tag(WorkflowTags.Skipped) != "",
+    };
 }
 
 internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, string? Next);
@@ -92,7 +103,12 @@ internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, stri
 internal sealed record ExportPage(IReadOnlyList<JsonElement> Events, bool IsRewinding, string? Next, int Defaults);
 
 /// <summary>An instance that a filter matches. If it is not changed, or would not be in a dry run, <c>Obstacle</c> says why.</summary>
-internal sealed record BulkItemReply(string Id, string Name, bool IsChanged, string? Obstacle);
+internal sealed record BulkItemReply(string Id, string Name, bool IsChanged, string? Obstacle)
+{
+    /// <inheritdoc cref="WorkflowChangeReply.Delay"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Delay { get; init; }
+}
 
 /// <summary>One page of a change of many instances. Repeat the request with <c>after</c> until <c>Next</c> is null.</summary>
 internal sealed record BulkReply(IReadOnlyList<BulkItemReply> Workflows, bool IsDryRun, string? Next);

@@ -1,6 +1,7 @@
 // Buttons that change something. The node decides whether the user may; its refusal is shown.
 
 import { h } from './dom.js';
+import { visible } from './format.js';
 import { field, refresh } from './parts.js';
 
 const waiting = 'Waiting for the answer…';
@@ -12,7 +13,7 @@ function tell(text, tone) {
   toast.replaceChildren(h('p', { class: `note ${tone}` }, text));
   clearTimeout(toastTimer);
   if (text !== waiting) {
-    toastTimer = setTimeout(() => toast.replaceChildren(), tone === 'bad' ? 15_000 : 4000);
+    toastTimer = setTimeout(() => toast.replaceChildren(), tone === 'good' ? 6000 : 15_000);
   }
 }
 
@@ -49,26 +50,38 @@ export function form(send, content, buttons) {
 /** Asks for the reason that the audit trail keeps with a change. */
 export const reasonField = () => field('Reason', 'reason', '', { maxlength: 400 });
 
+/** The report of an action that had no effect. */
+export const unchanged = why => ({ text: `Nothing has changed: ${why}.`, tone: 'warn' });
+
+/** The report of an action whose effect has yet to come, or has come only in part. */
+export const pending = text => ({ text, tone: 'warn' });
+
+/** `done` is a sentence, or makes a report of the node's response. A response that says why nothing has changed needs neither. */
+function report(done, response) {
+  const made = response?.unchanged ? unchanged(response.unchanged) : typeof done === 'function' ? done(response) : done;
+  tell(visible(made.text ?? made), made.tone ?? 'good');
+}
+
 /** A button that acts at once: for what does no harm when it is done twice. */
 export function action(label, done, send) {
   function onclick() {
     tell(waiting, 'busy');
-    send().then(() => tell(done, 'good'), error => tell(error.message, 'bad')).then(refresh);
+    send().then(response => report(done, response), error => tell(error.message, 'bad')).then(refresh);
   }
   return h('button', { 'data-key': label, onclick }, label);
 }
 
-/** A button that first says what will happen, and may ask for a value. */
-export function confirmed(label, { question, effect, input, done }, send) {
+/** A button that first says what will happen, and may ask for a value. `yes` and `no` name the effects of the dialog's two buttons. */
+export function confirmed(label, { question, effect, input, yes, no, done }, send) {
   function onclick() {
     const dialog = h('dialog', { 'class': 'card', 'aria-label': question }, form(
       async values => {
-        await send(values);
+        const response = await send(values);
         dialog.close();
-        tell(done, 'good');
+        report(done, response);
       },
       [h('h1', {}, question), h('p', {}, effect), input],
-      [h('button', { type: 'button', onclick: () => dialog.close() }, 'Back'), h('button', { class: 'primary' }, label)]));
+      [h('button', { type: 'button', onclick: () => dialog.close() }, no), h('button', { class: 'primary' }, yes)]));
     dialog.onclose = () => dialog.remove();
     document.body.append(dialog);
     dialog.showModal();

@@ -1,7 +1,7 @@
 // Shows the view that the address names, and keeps it fresh.
 
 import { hasToken, logOut, space } from './api.js';
-import { askCluster, cluster, concerns, isInUse, watchCluster } from './cluster.js';
+import { askCluster, cluster, isInUse, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
 import { findBox } from './find.js';
 import { time } from './format.js';
@@ -77,11 +77,15 @@ function draw() {
   }
   const { view, values, error } = shown;
   const data = view.load ? shown.data : cluster.overview;
+  const hadFocus = main.contains(document.activeElement);
   patch(main, [
     h('div', { 'data-key': 'head' }, view.head(values, data)),
     error && !cluster.error && h('p', { class: 'note bad', role: 'alert' }, error.message),
     h('div', { 'data-key': 'body' }, data ? view.body(data, values) : !error && h('p', { class: 'loading' }, 'Loading…')),
   ]);
+  if (hadFocus && !main.contains(document.activeElement)) {
+    main.focus({ preventScroll: true }); // A repair has taken its button away, and the keyboard goes on from here.
+  }
 }
 
 function drawLogin() {
@@ -94,9 +98,9 @@ function drawLogin() {
 
 function drawFrame() {
   const seen = needsLogin() ? null : cluster.overview;
-  const count = seen ? concerns().length : 0;
+  const count = seen ? seen.concerns.length : 0;
   const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
-  const title = shown.view.title?.(shown.data) ?? shown.values.id ?? shown.values.name ?? shown.view.tab;
+  const title = shown.view.title?.(shown.data, shown.values) ?? shown.values.id ?? shown.values.name ?? shown.view.tab;
   document.title = `${mark}${title} · ActorCluster`;
   main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
   patch(document.querySelector('nav'), tabs.filter(name => views.get(name).tab === shown.view.tab || isInUse(name, seen)).map(name =>

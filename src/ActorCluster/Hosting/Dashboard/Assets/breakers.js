@@ -4,12 +4,16 @@ import { h } from './dom.js';
 import { number } from './format.js';
 import { badge, code, folded, heading, table } from './parts.js';
 
+const reportOf = ({ state }) => `The breaker is ${state}.`;
+
 const buttons = ({ node, name, state }) => [
-  state !== 'closed' && action('Reset', 'The breaker is closed.', () => post('ui/api/breakers/reset', {}, { node, name })),
+  state !== 'closed' && action('Reset', reportOf, () => post('ui/api/breakers/reset', {}, { node, name })),
   state !== 'isolated' && confirmed('Isolate', {
     question: `Isolate ${name} at ${node}?`,
     effect: 'That node refuses all calls to this service until the breaker is reset, or the node restarts.',
-    done: 'The breaker is isolated.',
+    yes: 'Isolate the breaker',
+    no: 'Leave it',
+    done: reportOf,
   }, () => post('ui/api/breakers/isolate', {}, { node, name })),
 ];
 

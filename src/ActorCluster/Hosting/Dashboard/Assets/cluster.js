@@ -2,7 +2,7 @@
 
 import { get, space } from './api.js';
 import { h } from './dom.js';
-import { counted, number } from './format.js';
+import { number } from './format.js';
 
 /** A part of the overview that has its own request, so that a slow one does not hide a failing member. */
 const part = (pauseMs, read) => ({ pauseMs, read, dueAt: 0, value: null, error: null });
@@ -69,12 +69,6 @@ export async function watchCluster(onChange) {
       document.onvisibilitychange = resolve;
     });
   }
-}
-
-export function concerns() {
-  const failing = cluster.work.value?.consumers.failing ?? 0;
-  const text = `${counted(failing, 'consumer group is', 'consumer groups are')} retrying an event that has failed`;
-  return [...cluster.overview.concerns, ...failing > 0 ? [{ text, view: 'groups?problem=failing' }] : []];
 }
 
 /** Whether a view has something to show. If the node cannot tell, it may have. */

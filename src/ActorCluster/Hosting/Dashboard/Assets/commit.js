@@ -3,19 +3,14 @@
 import { parse } from './api.js';
 import { h } from './dom.js';
 import { counted, distinct, duration, shorten, time, visible } from './format.js';
-import { binaryKeyLink, eventLink, keyLink, streamLink, topicLink } from './links.js';
+import { binaryKeyLink, eventLink, instanceLink, keyLink, streamLink, topicLink } from './links.js';
 import { code } from './parts.js';
-import { dataOf, fromBase64, value, valueBlock } from './values.js';
+import { dataOf, fields, fromBase64, value } from './values.js';
 
-const activity = 'actorcluster.commit';
 const eventsShown = 20;
 const comparisons = { version: 'has version', modRevision: 'was changed at revision', createRevision: 'was created at revision' };
 
 const isGiven = field => (field ?? null) !== null;
-
-export const isCommit = ({ kind, name }) => kind === 'activityScheduled' && (name === activity || name.startsWith(`${activity}:`));
-
-export const commitTitle = ({ name }) => visible(`commit ${name.slice(activity.length + 1)}`.trim());
 
 const keyOf = item => isGiven(item.keyBase64) ? binaryKeyLink(item.keyBase64) : keyLink(item.key);
 
@@ -34,24 +29,27 @@ function demandOf(condition) {
   return field ? `${comparisons[field]} ${JSON.stringify(condition[field])}` : ['is ', valueOf(condition)];
 }
 
-const streamCondition = ({ topic, key, version }) =>
-  ['if', ['stream ', streamLink(topic, key), ' of ', topicLink(topic), ` has version ${JSON.stringify(version)}`]];
+const streamLine = (topic, key) => ['stream', [streamLink(topic, key), ' in ', topicLink(topic)]];
 
-function batchLines({ topic, events, expectedVersions, expectedLastOffset, deliverAt, delayMs }, stored) {
+function batchLines({ topic, events, expectedVersions, expectedLastOffset, deliverAt, delayMs }, stored, isApplied) {
   const delay = deliverAt ? ` at ${time(deliverAt)}` : delayMs > 0 && ` after ${duration(delayMs)}`;
   // A delayed event has no offset yet, and a duplicate gets none.
   const hasOffsets = !delay && stored?.firstOffset > 0 && stored.lastOffset - stored.firstOffset + 1 === events.length;
-  const eventLine = (event, i) => ['publish', [
-    event.type ? [h('b', {}, visible(shorten(event.type))), ' '] : null, 'to ', topicLink(topic), delay,
-    event.key ? [', key ', code(shorten(distinct(event.key)))] : null,
+  const streams = Object.keys(expectedVersions ?? {});
+  const label = isApplied ? 'event' : 'unstored event';
+  const eventLine = (event, i) => [label, [
+    event.type ? h('b', {}, visible(shorten(event.type))) : null,
+    !(streams.length === 1 && streams[0] === event.key)
+      && [' to ', topicLink(topic), event.key ? [', key ', code(shorten(distinct(event.key)))] : null],
+    delay,
     hasOffsets && [', ', eventLink(topic, stored.firstOffset + i)],
-    h('div', {}, value(dataOf(event))),
+    dataOf(event) !== '{}' && h('div', {}, fields(dataOf(event))),
   ]];
   return [
-    ...Object.entries(expectedVersions ?? {}).map(([key, version]) => streamCondition({ topic, key, version })),
+    ...streams.slice(0, eventsShown).map(key => streamLine(topic, key)),
     ...isGiven(expectedLastOffset) ? [['if', [topicLink(topic), ` ends at offset ${JSON.stringify(expectedLastOffset)}`]]] : [],
     ...events.slice(0, eventsShown).map(eventLine),
-    ...events.length > eventsShown ? [['publish', counted(events.length - eventsShown, 'more event')]] : [],
+    ...events.length > eventsShown ? [[label, counted(events.length - eventsShown, 'more event')]] : [],
   ];
 }
 
@@ -59,20 +57,21 @@ function batchLines({ topic, events, expectedVersions, expectedLastOffset, deliv
 const bodyOf = input => [parse(input)].flat()[0];
 
 /** Pairs of a label and its content. Null if the input is not a commit: a worker can send any text. */
-export function commitLines(input, result) {
+export function commitLines(input, response, isApplied) {
   try {
-    const { conditions, streamConditions, put, delete: deletes, publish } = bodyOf(input);
-    if (![conditions, streamConditions, put, deletes, publish].some(isGiven)) {
-      return null;
-    }
-    const batches = result ? parse(result).batches : [];
+    const { conditions, streamConditions, put, delete: deletes, publish, startWorkflows, raiseEvents, cancelWorkflows } = bodyOf(input);
+    const batches = response ? parse(response).batches : [];
+    const isOnlyRead = ({ topic, key }) => !publish?.some(batch => batch.topic === topic && batch.events.some(each => each.key === key));
     return [
       ...(conditions ?? []).map(each => ['if', [keyOf(each), ' ', demandOf(each)]]),
-      ...(streamConditions ?? []).map(streamCondition),
+      ...(streamConditions ?? []).filter(isOnlyRead).slice(0, eventsShown)
+        .map(({ topic, key }) => ['stream', [streamLine(topic, key)[1], ', unchanged']]),
       ...(put ?? []).map(each => ['put', [keyOf(each), ' = ', valueOf(each)]]),
       ...(deletes ?? []).map(each => ['delete', keyOf(each)]),
-      ...(publish ?? []).flatMap((batch, i) => batchLines(batch, batches[i])),
-      ['', h('details', {}, h('summary', {}, h('small', {}, 'JSON')), valueBlock(input), result && valueBlock(result))],
+      ...(publish ?? []).flatMap((batch, i) => batchLines(batch, batches[i], isApplied)),
+      ...(startWorkflows ?? []).map(({ name, id }) => ['start', [visible(name), id && [' ', instanceLink(id)]]]),
+      ...(raiseEvents ?? []).map(({ name, id }) => ['signal', [visible(name), ' to ', instanceLink(id)]]),
+      ...(cancelWorkflows ?? []).map(({ id }) => ['cancel', instanceLink(id)]),
     ];
   } catch {
     return null;

@@ -4,7 +4,7 @@ import { get, path } from './api.js';
 import { h } from './dom.js';
 import { distinct, number, shorten, time } from './format.js';
 import { eventLink, streamLink } from './links.js';
-import { bar, code, field, folded, json, link, pager, search, section, table } from './parts.js';
+import { badge, bar, code, field, folded, json, link, pager, search, section, table } from './parts.js';
 import { scanButton, scanNotes, scanOf } from './scan.js';
 import { dataOf, readable } from './values.js';
 
@@ -21,16 +21,21 @@ function timeOf({ at, headers }) {
   return Date.parse(original) ? [time(original), ' ', h('small', { title: at }, 'imported')] : time(at);
 }
 
-export const eventTable = (topic, events, { isIndexed, ifEmpty = 'There are no events here.' } = {}) => table([
+/** The copy of a dead letter stays after a redrive or a discard, and is then among the `settled` offsets. */
+const deadLetterNote = ({ offset, headers }, settled) => settled?.includes(offset)
+  ? badge('no longer a dead letter')
+  : headers?.['dead-letter-reason'] && h('div', { class: 'error' }, folded(headers['dead-letter-reason']));
+
+export const eventTable = (topic, events, { isIndexed, settled, showsKey = true, ifEmpty = 'There are no events here.' } = {}) => table([
   ...events.some(each => each.version) ? [['Version', each => number(each.version), 'number']] : [],
   ['Offset', each => eventLink(topic, each.offset, `#${each.offset}`), 'number'],
   ...events.some(each => each.kafka) ? [['Partition', ({ kafka }) => kafka ? `${kafka.partition} @ ${kafka.offset}` : '–']] : [],
   ['Time', timeOf],
   ['Type', each => folded(each.type), 'text'],
-  ['Key', each => isIndexed && each.key !== '' ? streamLink(topic, each.key) : folded(distinct(each.key)), 'text'],
+  ...showsKey ? [['Key', each => isIndexed && each.key !== '' ? streamLink(topic, each.key) : folded(distinct(each.key)), 'text']] : [],
   ['Data', each => [
     h('details', {}, h('summary', {}, code(shorten(readable(dataOf(each))))), json(each)),
-    each.headers?.['dead-letter-reason'] && h('div', { class: 'error' }, folded(each.headers['dead-letter-reason'])),
+    deadLetterNote(each, settled),
   ], 'text main'],
 ], events, each => each.offset, ifEmpty);
 
@@ -117,7 +122,8 @@ export function searchResults(values, isIndexed) {
         !isLive && !scan.isDone && bar(0, done, 'busy'),
         scanButton(scan),
         link('Clear', 'topic', { name: values.name })),
-      eventTable(values.name, scan.rows, { isIndexed, ifEmpty: scan.isDone ? 'No event matches.' : 'No event has matched so far.' }),
+      eventTable(values.name, scan.rows,
+        { isIndexed, settled: scan.settled, ifEmpty: scan.isDone ? 'No event matches.' : 'No event has matched so far.' }),
     ],
   ];
 }
@@ -131,6 +137,6 @@ export function newestEvents(name, page, status) {
   return section('Live tail',
     searchForm({ name }),
     scanNotes(page),
-    eventTable(name, page.events, { isIndexed: status.options.indexByKey }),
+    eventTable(name, page.events, { isIndexed: status.options.indexByKey, settled: page.settled }),
     pager(page.cursor && link('Older', 'topic', { name, to: older })));
 }

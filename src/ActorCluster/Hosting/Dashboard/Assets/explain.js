@@ -6,6 +6,7 @@ import { distinct, shorten, time, visible } from './format.js';
 import { binaryKeyLink, eventLink, topicLink } from './links.js';
 import { badge, code, heading, link, toneOf } from './parts.js';
 import { repairButtons } from './repairs.js';
+import { outcomeText } from './step.js';
 import { value } from './values.js';
 
 const effectsKeptInOrder = 8;
@@ -63,7 +64,7 @@ function branch({ item, effects }, traceAbove) {
       h('div', { class: 'heading' },
         h('span', { class: 'kind' }, item.kind),
         item.title ? h('b', {}, titleOf(item)) : null,
-        item.state && badge(item.state, tone),
+        item.state && badge(outcomeText(item.state), tone),
         item.note && h('span', {}, noteOf(item)),
         item.dueAt && h('span', {}, `due ${time(item.dueAt)}`),
         item.at && h('small', { title: item.at }, time(item.at))),
@@ -75,6 +76,8 @@ function branch({ item, effects }, traceAbove) {
       item.hasMore && h('small', {}, 'Further effects may be left out.')),
     effects.length > 0 && h('ol', {}, subjectFirst(effects).map(effect => branch(effect, item.traceId ?? traceAbove))));
 }
+
+export const itemList = (items, attributes) => h('ol', { class: 'card causes', ...attributes }, treeOf(items).map(root => branch(root)));
 
 /** The chain of causes that ends with an instance. Null if a node of an earlier release holds its space, and lacks the route. */
 export const causesOf = id => get(path`v1/workflows/${id}/timeline`, { effects: false })
@@ -108,7 +111,7 @@ export const explain = {
     get(workflow ? path`v1/workflows/${workflow}/timeline` : path`v1/topics/${topic}/events/${offset}/timeline`),
   body: ({ items, isRestricted, hasEarlierCauses }) => [
     hasEarlierCauses && h('p', { class: 'note plain' }, 'Earlier causes are left out. Open the first event or workflow to see them.'),
-    h('ol', { 'class': 'card causes', 'aria-label': 'Cause and effect' }, treeOf(items).map(root => branch(root))),
+    itemList(items, { 'aria-label': 'Cause and effect' }),
     isRestricted && h('p', {}, h('small', {}, 'This shows only what you may read.')),
   ],
 };

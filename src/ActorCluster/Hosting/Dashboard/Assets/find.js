@@ -6,7 +6,7 @@ import { distinct, number, time, visible } from './format.js';
 import { binaryKeyLink, eventLink, instanceLink, streamLink, topicLink } from './links.js';
 import { badge, choices, empty, folded, heading, link, search, section, table } from './parts.js';
 import { scanButton, scanNotes, scanOf } from './scan.js';
-import { value } from './values.js';
+import { fromBase64, value } from './values.js';
 
 const shownRows = 15;
 
@@ -34,7 +34,7 @@ const workflowColumns = [...instanceColumns(instanceLink), ['Timeline', each => 
 
 const hasFailed = event => Math.sign(event.failedIn.length);
 
-const failedThenNewest = (a, b) => hasFailed(b) - hasFailed(a) || b.atUnixMs - a.atUnixMs;
+const failedThenNewest = (a, b) => b.isExact - a.isExact || hasFailed(b) - hasFailed(a) || b.atUnixMs - a.atUnixMs;
 
 const ofTopics = 'Only in the topics that you may read.';
 const onlyExact = 'Only the exact ID, because you may not list all.';
@@ -68,8 +68,24 @@ const kinds = [
   },
 ];
 
-function hits({ title, columns, order, scan }) {
-  const rows = order ? scan.rows.toSorted(order) : scan.rows;
+const namesOf = {
+  streams: each => [each.key, 'stream', [streamLink(each.topic, each.key), ' in ', topicLink(each.topic)]],
+  workflows: each => [each.id, 'workflow', [instanceLink(each.id), ' ', badge(each.status)]],
+  sagas: each => [each.id, 'saga', [link(visible(each.id), 'saga', { id: each.id }), ' ', badge(each.status)]],
+  entities: each => [each.id, 'entity', instanceLink(each.id)],
+  keys: each => [fromBase64(each.key), 'key', binaryKeyLink(each.key)],
+};
+
+/** The things whose whole key or ID is the text, streams first. */
+function exactHits(searches, text) {
+  const rows = Object.entries(namesOf).flatMap(([among, nameOf]) => searches.find(each => each.among === among).scan.rows.map(nameOf))
+    .filter(([name]) => name === text);
+  return rows.length > 0 && section('Exact matches',
+    table([['Kind', ([, kind]) => kind], ['Name', ([, , content]) => content, 'text main']], rows));
+}
+
+function hits({ title, columns, order, scan }, text) {
+  const rows = order ? scan.rows.map(row => ({ ...row, isExact: row.key === text })).toSorted(order) : scan.rows;
   const more = rows.slice(shownRows);
   return rows.length > 0 && section(title, table(columns, rows.slice(0, shownRows)),
     more.length > 0 && h('details', { class: 'more' }, h('summary', {}, `${number(more.length)} more`), table(columns, more)));
@@ -100,7 +116,8 @@ function results(q, partial) {
   const isAllSearched = searches.every(({ scan }) => isComplete(scan));
   return [
     searches.every(({ scan }) => scan.found === 0) && empty(isAllSearched ? 'Nothing was found.' : 'Nothing was found so far.'),
-    searches.map(hits),
+    exactHits(searches, q),
+    searches.map(each => hits(each, q)),
     section('How far it has looked', table([
       ['Among', each => each.title],
       ['Result', ({ scan }) => `${number(scan.found)} found in ${number(scan.scanned)}`],

@@ -1,10 +1,11 @@
 // The consumer groups of all topics, the worst first.
 
 import { get } from './api.js';
+import { deadLetterLink } from './deadletters.js';
 import { h } from './dom.js';
 import { counted, number, visible } from './format.js';
 import { eventLink, topicLink } from './links.js';
-import { badge, choices, field, folded, heading, link, search, table } from './parts.js';
+import { badge, choices, field, folded, heading, search, table } from './parts.js';
 
 const problems = { failing: 'failing', dead: 'with dead letters', lag: 'lagging' };
 
@@ -13,14 +14,11 @@ const failure = ({ topic, failing }) => failing && [
   failing.reason !== '' && h('div', { class: 'error' }, folded(failing.reason)),
 ];
 
-const deadLetters = ({ deadLetters: count, deadLetterTopic: name }) =>
-  count > 0 ? link([badge(number(count), 'bad'), ' show'], 'topic', { name }) : '0';
-
 export const groupTable = rows => table([
   ['Group', each => [visible(each.group), each.isKafka && [' ', badge('Kafka')], each.isPaused && [' ', badge('paused')]], 'text'],
   ['Topic', each => topicLink(each.topic), 'text'],
   ['Lag', each => number(each.lag), 'number'],
-  ['Dead letters', deadLetters, 'number'],
+  ['Dead letters', each => deadLetterLink(each.topic, each.group, each.deadLetters), 'number'],
   ...rows.some(each => each.waiting) ? [['Waiting behind', each => number(each.waiting), 'number']] : [],
   ...rows.some(each => each.failing) ? [['Failing', failure, 'text main']] : [],
 ], rows, each => `${each.topic} ${each.isKafka} ${each.group}`, 'No consumer group matches.');

@@ -1,10 +1,16 @@
 import { get } from './api.js';
+import { cluster } from './cluster.js';
 import { h } from './dom.js';
 import { bytes, distinct, duration, number } from './format.js';
 import { code, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
 import { readable, storedValue } from './values.js';
 
 const leaseOf = ({ lease }) => lease ? [code(lease.id), ' ', h('small', {}, `${duration(lease.seconds * 1000)} left`)] : '–';
+
+function ifEmpty(prefix) {
+  const which = cluster.overview?.user ? 'that you may read ' : '';
+  return prefix ? `No key ${which}has this prefix.` : `There are no keys ${which}yet. Try: actorcluster kv put greeting hello`;
+}
 
 export const keys = {
   tab: 'Keys',
@@ -17,7 +23,7 @@ export const keys = {
       ['Size', each => bytes(each.bytes), 'number'],
       ['Revision', each => number(each.revision), 'number'],
       ['Lease', leaseOf],
-    ], page.keys, each => each.id, prefix ? 'No key has this prefix.' : 'There are no keys yet. Try: actorcluster kv put greeting hello'),
+    ], page.keys, each => each.id, ifEmpty(prefix)),
     pager(from && link('First page', 'keys', { prefix }), page.next && link('Next page', 'keys', { prefix, from: page.next })),
   ],
 };

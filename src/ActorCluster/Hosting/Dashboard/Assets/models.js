@@ -1,4 +1,4 @@
-import { action, confirmed } from './actions.js';
+import { action, confirmed, pending } from './actions.js';
 import { get, path, post } from './api.js';
 import { h } from './dom.js';
 import { number } from './format.js';
@@ -8,28 +8,39 @@ import { tableLink } from './query.js';
 const tones = { running: 'good', rebuilding: 'busy', paused: 'warn' };
 
 async function move(name, verb) {
-  const { readModels, unreachable } = await post(path`v1/read-models/${name}/${verb}`);
+  const response = await post(path`v1/read-models/${name}/${verb}`);
+  const { readModels, unreachable } = response;
   if (unreachable.length > 0 && readModels.some(each => each.database === 'sqlite')) {
     throw new Error(`No answer from ${unreachable.join(', ')}. Repeat it once all members are back.`);
   }
+  return response;
 }
 
+const reportOf = done => ({ readModels }) =>
+  readModels.some(each => each.state === 'failed') ? pending(`${done} The read model still shows a failure.`) : done;
+
 const buttons = (name, nodes) => [
-  nodes.some(each => each.state === 'paused') && action('Resume', 'The read model goes on.', () => move(name, 'resume')),
+  nodes.some(each => each.state === 'paused') && action('Resume', reportOf('The pause has ended.'), () => move(name, 'resume')),
   nodes.some(each => each.state !== 'paused') && confirmed('Pause', {
     question: `Pause ${name}?`,
     effect: 'Its tables stay as they are at all nodes. Queries that need later changes fail until it is resumed.',
+    yes: 'Pause the read model',
+    no: 'Keep it running',
     done: 'The read model is paused.',
   }, () => move(name, 'pause')),
   confirmed('Rebuild', {
     question: `Rebuild ${name}?`,
     effect: 'New tables are built from the source. The old ones answer queries until then.',
-    done: 'The rebuild has begun.',
+    yes: 'Rebuild the tables',
+    no: 'Keep them',
+    done: reportOf('The rebuild has begun.'),
   }, () => move(name, 'rebuild')),
   nodes.some(each => each.problem) && confirmed('Skip', {
     question: `Skip the event at which ${name} stands still?`,
     effect: 'The tables lack that event until they are rebuilt.',
-    done: 'The event is skipped.',
+    yes: 'Skip the event',
+    no: 'Keep trying',
+    done: reportOf('The event is skipped.'),
   }, () => move(name, 'skip')),
 ];
 

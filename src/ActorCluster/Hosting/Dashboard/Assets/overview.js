@@ -1,5 +1,5 @@
 import { chart } from './chart.js';
-import { cluster, concerns } from './cluster.js';
+import { cluster } from './cluster.js';
 import { h } from './dom.js';
 import { duration, number, shorten, visible } from './format.js';
 import { groupTable } from './groups.js';
@@ -71,11 +71,11 @@ const problemOf = ({ error }) => error && !cluster.error && h('p', { 'class': 'n
 export const overview = {
   tab: 'Overview',
   head: () => h('h1', { class: 'unseen' }, 'Overview'),
-  body({ members, backups, traffic, rollback }) {
+  body({ concerns, members, backups, traffic, rollback }) {
     const work = cluster.work.value;
     return [
       section('Needs attention', h('ul', { class: 'concerns' },
-        concerns().length > 0 ? concerns().map(concern) : h('li', { class: 'note good' }, 'Nothing needs attention.'))),
+        concerns.length > 0 ? concerns.map(concern) : h('li', { class: 'note good' }, 'Nothing needs attention.'))),
       section('Work', problemOf(cluster.work), h('div', { class: 'tiles' },
         work && [
           stateCard('Workflows', 'workflows', work.workflows, 'failed'),

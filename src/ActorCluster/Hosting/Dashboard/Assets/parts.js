@@ -9,7 +9,7 @@ const tones = {
   busy: ['leader', 'running', 'waiting', 'due', 'pending', 'moving', 'creating', 'restoring'],
   warn: [
     'candidate', 'recovering', 'lagging', 'compensating', 'retry', 'refused', 'halfopen', 'isolated', 'canceled', 'paused', 'missed',
-    'suspended', 'retrying', 'leaving', 'draining',
+    'suspended', 'retrying', 'leaving', 'draining', 'skipped', 'timedout',
   ],
   bad: ['unreachable', 'stuck', 'failed', 'open', 'failing', 'parked', 'down', 'unavailable'],
 };

@@ -9,7 +9,8 @@ import { value } from './values.js';
 
 const latestTime = Date.UTC(9999, 0);
 
-export const retryButton = ({ id }) => action('Retry', `${id} goes on.`, async () => post(path`v1/sagas/${id}/retry`));
+export const retryButton = ({ id }) =>
+  action('Retry', ({ status }) => `${id} is tried again, and is ${status}.`, async () => post(path`v1/sagas/${id}/retry`));
 
 export function waitText({ waiting, subject, attempt, dueUnixMs }) {
   const due = typeof dueUnixMs === 'number' && dueUnixMs > Date.now() && dueUnixMs < latestTime ? time(dueUnixMs) : null;
@@ -22,13 +23,17 @@ const skipButton = ({ id }, { step, compensating }) => confirmed('Skip', {
   question: `Skip ${compensating ? 'the undoing of ' : ''}${step}?`,
   effect: `${id} goes on as if this step was ${compensating ? 'undone' : 'done'}. Do that by hand first.`,
   input: !compensating && field('Its answer, if later steps need one (JSON)', 'output'),
-  done: `${step} is skipped.`,
+  yes: 'Skip the step',
+  no: 'Keep trying',
+  done: ({ status }) => `${step} is skipped, and ${id} is ${status}.`,
 }, ({ output }) => post(path`v1/sagas/${id}/skip`, { step, action: !compensating }, output));
 
 const signalButton = ({ id }, name) => confirmed('Signal', {
   question: `Send the signal ${name}?`,
   effect: `${id} stops waiting and goes on.`,
   input: field('Data, if any (JSON)', 'data'),
+  yes: 'Send the signal',
+  no: 'Keep waiting',
   done: 'The signal is sent.',
 }, ({ data }) => post(path`v1/sagas/${id}/signal`, { name }, data));
 
@@ -36,7 +41,9 @@ const cancelButton = ({ id }) => confirmed('Cancel saga', {
   question: `Cancel ${id}?`,
   effect: 'The steps that it has done are undone, the last one first.',
   input: field('Reason', 'reason'),
-  done: `${id} is canceled.`,
+  yes: 'Cancel the saga',
+  no: 'Keep it running',
+  done: ({ status }) => `${id} is canceled, and is ${status}.`,
 }, ({ reason }) => post(path`v1/sagas/${id}/cancel`, { reason }));
 
 /** One phase for each action and each compensation, in the order in which they first appear; then the steps that are still to come. */

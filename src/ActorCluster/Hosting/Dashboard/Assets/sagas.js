@@ -1,5 +1,5 @@
 import { get } from './api.js';
-import { countOf } from './cluster.js';
+import { cluster, countOf } from './cluster.js';
 import { h } from './dom.js';
 import { shorten, time, visible } from './format.js';
 import { badge, choices, field, heading, link, pager, search, table } from './parts.js';
@@ -9,6 +9,9 @@ const statuses = ['stuck', 'running', 'compensating', 'completed', 'compensated'
 
 const summary = saga => saga.stuck ?? saga.next?.map(open => `${open.step}: ${waitText(open)}`).join('; ') ?? saga.error ?? '';
 
+/** The definitions of a user who may not read all sagas. */
+const ownDefinitions = () => cluster.work.value?.definitions ?? [];
+
 export const sagas = {
   tab: 'Sagas',
   head: ({ status, prefix, definition }) => [
@@ -16,9 +19,11 @@ export const sagas = {
       search('sagas', { status }, 'Show', field('ID begins with', 'prefix', prefix), field('Definition', 'definition', definition))),
     h('p', { class: 'filters' }, choices('sagas', { status, prefix, definition }, 'status', [undefined, ...statuses],
       each => [each ?? 'all', !prefix && !definition && countOf('sagas', each)])),
+    ownDefinitions().length > 0 && h('p', { class: 'filters' }, h('small', {}, 'You may read'),
+      choices('sagas', { status, prefix, definition: definition || ownDefinitions()[0] }, 'definition', ownDefinitions())),
   ],
   load: ({ status, prefix, definition, after }) =>
-    get('v1/sagas', { status, prefix: prefix?.trim(), definition: definition?.trim(), after, limit: 50 }),
+    get('v1/sagas', { status, prefix: prefix?.trim(), definition: definition?.trim() || ownDefinitions()[0], after, limit: 50 }),
   body: (page, values) => [
     table([
       ['Saga', each => link(each.id, 'saga', { id: each.id }), 'text'],

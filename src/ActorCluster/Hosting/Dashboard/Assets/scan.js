@@ -15,6 +15,7 @@ class Scan {
   scanned = 0;
   warnings = [];
   unfinished = [];
+  settled = [];
   /** The latest response; undefined before the first. */
   last;
   error;
@@ -69,6 +70,7 @@ class Scan {
     this.scanned += response.scanned;
     this.warnings = [...this.warnings, ...response.warnings].slice(-maxWarnings);
     this.unfinished.push(...response.unfinished ?? []);
+    this.settled.push(...response.settled ?? []);
     this.last = response;
   }
 }

@@ -15,13 +15,17 @@ const does = ({ saga, workflow, publish }) =>
 
 const runLink = ({ saga, workflow }, id) => saga ? link(id, 'saga', { id }) : workflow ? link(id, 'workflow', { id }) : id;
 
+const reportOf = ({ name, status }) => `${name} is ${status}.`;
+
 const buttons = ({ name, status }) => [
   status === 'paused'
-    ? action('Resume', `${name} fires again.`, async () => post(path`v1/schedules/${name}/resume`))
-    : action('Pause', `${name} is paused.`, async () => post(path`v1/schedules/${name}/pause`)),
+    ? action('Resume', reportOf, async () => post(path`v1/schedules/${name}/resume`))
+    : action('Pause', reportOf, async () => post(path`v1/schedules/${name}/pause`)),
   confirmed('Trigger', {
     question: `Fire ${name} now?`,
     effect: 'It fires even if it is paused, or its latest run has not ended.',
+    yes: 'Fire it now',
+    no: 'Wait for its time',
     done: `${name} has fired.`,
   }, () => post(path`v1/schedules/${name}/trigger`)),
 ];
@@ -29,6 +33,8 @@ const buttons = ({ name, status }) => [
 const deleteButton = ({ name }) => confirmed('Delete', {
   question: `Delete ${name}?`,
   effect: 'It never fires again. The runs that it has started go on.',
+  yes: 'Delete the schedule',
+  no: 'Keep it',
   done: `${name} is deleted.`,
 }, () => remove(path`v1/schedules/${name}`).then(() => { location.hash = address('schedules'); }));
 

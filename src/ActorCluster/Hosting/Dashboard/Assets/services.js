@@ -53,6 +53,8 @@ const retireButton = ({ name }) => h('p', { class: 'buttons' }, confirmed('Retir
   question: `Retire ${name}?`,
   effect: 'The cluster stops expecting this service, and other services can take its names. It returns when an instance reports.',
   input: reasonField(),
+  yes: 'Retire the service',
+  no: 'Keep expecting it',
   done: 'The service is retired.',
 }, ({ reason }) => remove(path`v1/services/${name}`, { reason })));
 

@@ -19,12 +19,19 @@ function buttons({ id, name, kind, topic, state, parked }, hasNamesake) {
   return [
     parked > 0 && action('Retry parked streams', 'The retry is requested.', () => post(`${own}/retry`)),
     confirmed('Rebuild', {
-      question: `Rebuild ${visible(name)}?`, effect: effects[kind], input: reasonField(), done: 'The rebuild is requested.',
+      question: `Rebuild ${visible(name)}?`,
+      effect: effects[kind],
+      input: reasonField(),
+      yes: `Rebuild the ${kind}`,
+      no: 'Keep its rows',
+      done: 'The rebuild is requested.',
     }, ({ reason }) => post(`${own}/rebuild`, { reason })),
     state === 'silent' && confirmed('Forget', {
       question: `Forget ${visible(name)}?`,
       effect: 'Its last report and its waiting requests are dropped. It returns when its application reports again.',
-      done: 'The table is forgotten.',
+      yes: `Forget the ${kind}`,
+      no: 'Keep expecting it',
+      done: `The ${kind} is forgotten.`,
     }, () => remove(own)),
   ];
 }

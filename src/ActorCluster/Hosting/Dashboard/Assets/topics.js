@@ -1,7 +1,8 @@
-import { confirmed, reasonField } from './actions.js';
-import { get, path, post, queryString, remove } from './api.js';
+import { confirmed } from './actions.js';
+import { get, path, post } from './api.js';
+import { deadLetterLink, discardButton, redriveButton } from './deadletters.js';
 import { h } from './dom.js';
-import { eventTable, isSearch, loadNewest, newestEvents, searchForm, searchResults } from './events.js';
+import { isSearch, loadNewest, newestEvents, searchForm, searchResults } from './events.js';
 import { bytes, number, shorten, time } from './format.js';
 import { eventLink } from './links.js';
 import { badge, facts, field, folded, heading, link, pager, search, section, table } from './parts.js';
@@ -28,27 +29,11 @@ export const topics = {
   ],
 };
 
-function groupButtons(name, { group }) {
-  const redrive = discard => ({ reason }) => post(path`v1/topics/${name}/groups/${group}/redrive`, { reason }, { discard });
-  return [
-    confirmed('Redrive', {
-      question: `Redrive the dead letters of ${group}?`,
-      effect: 'The group gets these events again.',
-      input: reasonField(),
-      done: 'The dead letters are back in their group.',
-    }, redrive(false)),
-    confirmed('Discard', {
-      question: `Discard the dead letters of ${group}?`,
-      effect: 'They can no longer be redriven. Their copies stay in the dead-letter topic.',
-      input: reasonField(),
-      done: 'The dead letters are discarded.',
-    }, redrive(true)),
-  ];
-}
-
 const pauseButton = (name, { group, paused }) => confirmed(paused ? 'Resume' : 'Pause', {
   question: `${paused ? 'Resume' : 'Pause'} group ${group}?`,
   effect: paused ? 'The group gets events again.' : 'The group gets no events until it is resumed.',
+  yes: paused ? 'Resume the group' : 'Pause the group',
+  no: paused ? 'Keep it paused' : 'Keep it running',
   done: `The group is ${paused ? 'resumed' : 'paused'}.`,
 }, () => post(path`v1/topics/${name}/groups/${group}/` + (paused ? 'resume' : 'pause'), {}, ''));
 
@@ -69,13 +54,13 @@ const groupTable = (name, groups) => table([
   ['Members', each => shorten(each.members.map(one => one.member).join(', ')) || (each.delivery?.member ?? '–'), 'text'],
   ['Position', each => number(each.position), 'number'],
   ['Lag', each => number(each.lag), 'number'],
-  ['Dead letters', each => each.deadLetters > 0
-    ? link([deadLetters(each.deadLetters), ' show'], 'topic', { name: each.options.deadLetterTopic })
-    : '0', 'number'],
+  ['Dead letters', each => deadLetterLink(name, each.group, each.deadLetters), 'number'],
   ...groups.some(each => each.waiting) ? [['Waiting behind', each => number(each.waiting ?? 0), 'number']] : [],
   ...groups.some(each => each.expired) ? [['Expired', each => number(each.expired ?? 0), 'number']] : [],
   ...groups.some(each => each.failing) ? [['Failing', each => each.failing ? failure(name, each.failing) : '–', 'text']] : [],
-  ['Actions', each => [!each.kafka && pauseButton(name, each), each.deadLetters > 0 && groupButtons(name, each)], 'actions'],
+  ['Actions', each => [
+    !each.kafka && pauseButton(name, each), each.deadLetters > 0 && [redriveButton(name, each.group), discardButton(name, each.group)],
+  ], 'actions'],
 ], groups, each => each.group, 'No consumer group reads this topic.');
 
 export const topic = {
@@ -103,22 +88,5 @@ export const topic = {
       values.after && link('First groups', 'topic', { ...values, after: null }),
       next && link('More groups', 'topic', { ...values, after: next }))),
     newest && newestEvents(values.name, newest, status),
-  ],
-};
-
-export const stream = {
-  tab: 'Topics',
-  head: ({ name, key }) => heading(name, search('stream', { name }, 'Show', field('Key', 'key', key))),
-  load: ({ name, key, from }) => get(path`v1/topics/${name}/stream`, { key, from, backwards: true, max: pageSize }),
-  body: (page, { name, key, from }) => [
-    h('div', { class: 'card' }, facts({ 'Topic': link(name, 'topic', { name }), 'Version': number(page.version) })),
-    page.events.length > 0 && h('p', { class: 'buttons' }, confirmed('Erase', {
-      question: `Erase all events of the key ${shorten(key)}?`,
-      effect: 'They are removed for good, with their snapshots and dead letters. Read models and backups keep what they have.',
-      done: 'The events are erased.',
-    }, () => remove(path`v1/topics/${name}/stream` + queryString({ key })))),
-    section('Events', eventTable(name, page.events), pager(
-      from && link('Newest', 'stream', { name, key }),
-      page.nextVersion && link('Older', 'stream', { name, key, from: page.nextVersion }))),
   ],
 };

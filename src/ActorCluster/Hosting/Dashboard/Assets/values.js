@@ -2,7 +2,7 @@
 
 import { parse } from './api.js';
 import { h } from './dom.js';
-import { shorten } from './format.js';
+import { shorten, visible } from './format.js';
 import { block, code } from './parts.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -42,6 +42,24 @@ export const storedValue = text => [
 export function value(text) {
   const line = readable(text);
   return shorten(line) === line ? code(line) : h('details', {}, h('summary', {}, code(shorten(line))), valueBlock(text));
+}
+
+const fieldsShown = 12;
+
+function objectIn(text) {
+  try {
+    const json = parse(text);
+    return json !== null && Object.getPrototypeOf(json) === Object.prototype ? json : null;
+  } catch {
+    return null;
+  }
+}
+
+/** A small object as its names and values. Any other value is one line. */
+export function fields(text) {
+  const entries = Object.entries(objectIn(text) ?? {});
+  return entries.length === 0 || entries.length > fieldsShown ? value(text) : h('dl', { class: 'fields' },
+    entries.map(([name, each]) => h('div', {}, h('dt', {}, visible(shorten(name))), h('dd', {}, value(JSON.stringify(each))))));
 }
 
 /** The data of an event in the form of the HTTP API, as text. */

@@ -5,10 +5,12 @@
 
 import { audit } from './audit.js';
 import { breakers } from './breakers.js';
+import { deadLetters } from './deadletters.js';
 import { entities, entity } from './entities.js';
 import { explain } from './explain.js';
 import { find } from './find.js';
 import { groups } from './groups.js';
+import { history } from './history.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
 import { overview } from './overview.js';
@@ -18,8 +20,9 @@ import { sagas } from './sagas.js';
 import { schedule, schedules } from './schedules.js';
 import { services } from './services.js';
 import { spaces } from './spaces.js';
+import { stream } from './stream.js';
 import { tables } from './tables.js';
-import { stream, topic, topics } from './topics.js';
+import { topic, topics } from './topics.js';
 import { workflow } from './workflow.js';
 import { workers, workflows } from './workflows.js';
 
@@ -27,9 +30,9 @@ export const views = new Map(Object.entries({
   '': overview,
   find,
   keys, key,
-  topics, topic, stream, groups,
+  topics, topic, stream, groups, 'dead-letters': deadLetters,
   services, tables,
-  workflows, workflow, workers, entities, entity,
+  workflows, workflow, history, workers, entities, entity,
   sagas, saga,
   explain,
   schedules, schedule,

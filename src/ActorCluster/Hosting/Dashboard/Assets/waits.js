@@ -1,7 +1,7 @@
 // What a workflow instance or an entity waits for, and what a person can do about it. The node makes the text.
 
-import { action, confirmed } from './actions.js';
-import { path, post } from './api.js';
+import { action, confirmed, reasonField } from './actions.js';
+import { change, dismissButton, movedOn, reportOf, retryStepButton } from './changes.js';
 import { h } from './dom.js';
 import { duration, number, shorten, time, visible } from './format.js';
 import { instanceLink, streamLink } from './links.js';
@@ -9,7 +9,7 @@ import { badge, field, folded, table } from './parts.js';
 
 export const problems = { parked: 'bad', failed: 'bad', stalled: 'bad', mismatch: 'bad', unserved: 'warn', deadlock: 'bad', retrying: 'warn' };
 
-export const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
+const ownNames = { '__proto__': null, 'actorcluster.commit': 'the commit', 'actorcluster.stuck': 'a question to an operator' };
 
 const problemOf = ({ problem }) => problem && badge(problem, problems[problem]);
 
@@ -22,20 +22,18 @@ export const summary = ([wait], count = 1) => wait && [
   h('div', {}, h('small', {}, [timeOf(wait), count > 1 && `and ${number(count - 1)} more`].filter(Boolean).join(', '))),
 ];
 
-const retryButton = id => action('Retry', `The work of ${id} is handed out again.`, async () => change(id, 'retry'));
+const noneParked = 'no work was parked any more';
+
+const retryButton = id => action('Retry', reportOf(`The work of ${id} is queued again.`, noneParked), async () => change(id, 'retry'));
 
 const skipButton = id => confirmed('Skip', {
   question: `Give up the parked work of ${id}?`,
   effect: 'A stuck compensation or a failed cleanup counts as done, so do that by hand first. An activity or an entity operation fails.',
-  done: `${id} goes on.`,
-}, () => change(id, 'skip'));
-
-const dismissButton = id => confirmed('Dismiss', {
-  question: `Dismiss the failure of ${id}?`,
-  effect: 'The instance stays failed, and causes no more warnings.',
-  input: field('Reason', 'reason'),
-  done: `${id} is dismissed.`,
-}, ({ reason }) => change(id, 'dismiss', { reason }));
+  input: reasonField(),
+  yes: 'Skip the work',
+  no: 'Keep it parked',
+  done: reportOf('The parked work is skipped.', noneParked),
+}, ({ reason }) => change(id, 'skip', { reason }));
 
 const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind !== 'turn' && skipButton(id)];
 
@@ -54,24 +52,27 @@ function resultField() {
 /** Each attempt of a retry policy has a new task, which may come while a dialog is open. So the name is used where it is unique. */
 function activityButtons(id, { taskId: task, activity, problem }, waits) {
   const choice = problem === 'retrying' && waits.filter(each => each.activity === activity).length === 1 ? { activity } : { task };
-  const [name, done] = [visible(activity), `${id} goes on.`];
   const warning = 'An attempt that still runs may have its effect as well.';
   const isCommit = activity === 'actorcluster.commit';
+  const name = visible(ownNames[activity] ?? activity);
   return [
-    confirmed('Retry', { question: `Retry ${name}?`, effect: `A new attempt begins now. ${warning}`, done },
-      () => change(id, 'retry', choice)),
+    retryStepButton('Retry', id, name, choice),
     confirmed('Fail', {
       question: `Fail ${name}?`,
       effect: `The workflow gets an error that is not retried. ${warning}`,
-      input: field('Reason', 'reason'),
-      done,
+      input: reasonField(),
+      yes: 'Fail the step',
+      no: 'Keep waiting',
+      done: reportOf(`${name} has failed.`, movedOn),
     }, ({ reason }) => change(id, 'fail', { ...choice, reason })),
     confirmed('Skip', {
       question: `Skip ${name}?`,
       effect: isCommit ? 'The commit fails, and changes nothing.' : `The workflow stops waiting for the activity. ${warning}`,
-      input: !isCommit && resultField(),
-      done,
-    }, ({ result }) => change(id, 'skip', choice, result?.trim())),
+      input: [!isCommit && resultField(), reasonField()],
+      yes: 'Skip the step',
+      no: 'Keep waiting',
+      done: reportOf(`${name} is skipped.`, movedOn),
+    }, ({ result, reason }) => change(id, 'skip', { ...choice, reason }, result?.trim())),
   ];
 }
 
@@ -99,7 +100,7 @@ export const waitTable = (id, waits) => table([
 
 export const parkedTable = items => table([
   ['Instance', each => instanceLink(each.id), 'text'],
-  ['Work', each => `${each.kind} ${visible(each.name)}`, 'text'],
+  ['Work', each => ownNames[each.name] ?? `${each.kind} ${visible(each.name)}`, 'text'],
   ['Reason', each => folded(each.reason), 'text main'],
   ['Actions', each => parkedButtons(each.id, each.kind), 'actions'],
 ], items);

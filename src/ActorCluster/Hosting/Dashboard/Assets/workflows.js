@@ -1,6 +1,6 @@
 // The list of workflow instances, and the workers with the parked work and the subscriptions.
 
-import { confirmed } from './actions.js';
+import { confirmed, pending, reasonField, unchanged } from './actions.js';
 import { get, post } from './api.js';
 import { countOf } from './cluster.js';
 import { h } from './dom.js';
@@ -26,30 +26,42 @@ const bulkEffects = {
 const filterOf = ({ status, problem, prefix, name, activity, tag, waited }) =>
   ({ status, problem, prefix, name: name?.trim(), activity: activity?.trim(), tag, waited });
 
-/** Goes through all pages of a change while `element` is shown, and keeps the count in it. */
+/** Goes through all pages of a change while `element` is shown, and keeps the count in it. Returns the counts. */
 async function changeAll(verb, query, element, words) {
-  let [changed, matched, after] = [0, 0, null];
+  let [changed, matched, after, delay] = [0, 0, null, null];
   do {
     const page = await post(`v1/workflow-changes/${verb.toLowerCase()}`, { ...query, after, limit: 500 });
     changed += page.workflows.filter(each => each.isChanged).length;
     matched += page.workflows.length;
+    delay ??= page.workflows.find(each => each.delay)?.delay;
     after = page.next;
     element.textContent = `${words} ${number(changed)} of ${number(matched)} matching instances${after ? ' so far…' : '.'}`;
   } while (after && element.isConnected);
+  return { changed, matched, delay, isStopped: Boolean(after) };
+}
+
+function reportOfAll({ changed, matched, delay, isStopped }) {
+  const done = `Changed ${number(changed)} of ${number(matched)} matching instances.`;
+  if (isStopped) {
+    return pending(`${done} The others were not reached, because the dialog was closed.`);
+  }
+  if (changed === 0) {
+    return unchanged(matched === 0 ? 'no instance matches any more' : 'it applies to none of the matching instances');
+  }
+  return delay ? pending(`${done} At least one ${delay}.`) : done;
 }
 
 /** Its dialog shows a dry run. */
 function bulkButton(verb, filter) {
-  const [preview, progress, done] = [h('b', {}, 'Counting…'), h('span'), h('span')];
+  const [preview, progress] = [h('b', {}, 'Counting…'), h('span')];
   const button = confirmed(`${verb} all`, {
     question: `${verb} all matching instances?`,
     effect: [bulkEffects[verb], ' ', preview],
-    input: [verb !== 'Retry' && field('Reason', 'reason'), progress],
-    done,
-  }, async ({ reason }) => {
-    await changeAll(verb, { ...filter, reason }, progress, 'Changed');
-    done.textContent = progress.textContent;
-  });
+    input: [reasonField(), progress],
+    yes: `${verb} the workflows`,
+    no: ['Cancel', 'Terminate'].includes(verb) ? 'Keep them running' : 'Leave them',
+    done: reportOfAll,
+  }, ({ reason }) => changeAll(verb, { ...filter, reason }, progress, 'Changed'));
   const open = button.onclick;
   button.onclick = () => {
     open();
