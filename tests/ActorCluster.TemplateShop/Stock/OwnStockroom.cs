@@ -59,7 +59,7 @@ internal sealed class OwnStockroom<T> : IStockroom
 
         // The service would warn that it does not run the template's handler, which is in the same assembly.
         builder.Logging.AddFilter("ActorCluster.Service", LogLevel.Error);
-        builder.Services.AddActorClusterService("stock");
+        ApplicationHost.AddService(builder, "stock");
         builder.Services.AddAggregate<T>();
         builder.Services.AddDbContextPool<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();
@@ -75,6 +75,10 @@ internal sealed class OwnStockroom<T> : IStockroom
     private sealed class StockDb(DbContextOptions<StockDb> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+#if RELEASE_0_11
+            modelBuilder.AddActorClusterTables().AggregateTable<T>(AggregateMapping.ComplexTypes);
+#else
             modelBuilder.AddActorClusterTables().AggregateTable<T>();
+#endif
     }
 }
