@@ -56,16 +56,14 @@ public sealed class TemplateTests
 
     [Theory]
     [Long]
-    [InlineData("bill.OrderId", "Payment.IdFor(placed.Key)", "The test has passed")]
-    [InlineData("Guid.NewGuid().ToString()", "null", "Collection: [5, 5")]
+    [InlineData("bill.OrderId", "Payment.IdFor(id)", "The test has passed")]
+    [InlineData("Guid.NewGuid().ToString()", "Payment.IdFor(id)", "Collection: [5, 5")]
     [InlineData("context.InstanceId", "null", "the cluster was restored from a backup")]
-    [InlineData("context.InstanceId", "placed.Offset.ToString()", "the cluster was restored from a backup")]
     public async Task The_templates_test_passes_and_finds_a_double_charge(string idempotencyKey, string workflowId, string expected)
     {
         var sources = ServiceTemplate.SourcesOf("Service");
-        sources["Payment.cs"] = sources["Payment.cs"]
-            .Replace("idempotencyKey: bill.OrderId", $"idempotencyKey: {idempotencyKey}")
-            .Replace("id: Payment.IdFor(placed.Key)", $"id: {workflowId}");
+        sources["Payment.cs"] = sources["Payment.cs"].Replace("idempotencyKey: bill.OrderId", $"idempotencyKey: {idempotencyKey}");
+        sources["OrderService.cs"] = sources["OrderService.cs"].Replace("id: Payment.IdFor(id)", $"id: {workflowId}");
 
         await AssertTestAsync(sources, "An_order_is_charged_once_under_faults", expected);
     }
