@@ -1,9 +1,12 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Entities;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -56,6 +59,17 @@ public sealed class DroppedSignalTests : WaitDeployments
         var page = await ((ActorClusterClient)Cluster).Calls.GetAsync($"/v1/entities/{ApiRequest.Escape("entity", $"{till}")}", default);
         Assert.Matches("^'Add' at .* \\(1 so far\\): .*IOException: empty$", page.GetProperty("droppedSignal").GetString());
         Assert.Equal(0, page.GetProperty("waits").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task The_leader_warns_of_a_signal_that_a_workflow_has_sent_to_no_instance()
+    {
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddSingleton<ILoggerProvider>(Log)
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc("flow", context => context.SendEvent("nobody", "bid", 1))));
+
+        await host.Services.GetRequiredService<DurableTaskClient>().ScheduleNewOrchestrationInstanceAsync("flow");
+
+        await Log.WaitForAsync("The signal 'bid' for 'nobody' is dropped");
     }
 
     private sealed class Till : TaskEntity<int>

@@ -92,14 +92,24 @@ public sealed class LiveExecutionTests : Deployments
         Assert.Equal(runsBefore, _runs);
     }
 
-    [Fact]
-    public async Task A_new_round_that_is_asked_for_before_a_step_still_begins()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_round_that_is_asked_for_before_a_step_still_begins(bool hasOptions)
     {
         await DeployLongAsync(async context =>
         {
             if (context.GetInput<string>() is null)
             {
-                context.ContinueAsNew("second");
+                if (hasOptions)
+                {
+                    context.ContinueAsNew(new ContinueAsNewOptions { NewInput = "second" });
+                }
+                else
+                {
+                    context.ContinueAsNew("second");
+                }
+
                 await context.CallActivityAsync("step", "a");
                 await context.CallActivityAsync("step", "b");
             }
@@ -126,6 +136,24 @@ public sealed class LiveExecutionTests : Deployments
 
         Assert.NotEqual(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
         Assert.Equal("refund", Steps);
+    }
+
+    [Fact]
+    public async Task A_cancel_reaches_the_handlers_of_a_live_execution()
+    {
+        await DeployLongAsync(async context =>
+        {
+            var thrown = await Record.ExceptionAsync(async () => await context.WaitForExternalEvent(Go));
+            await context.CleanUpAsync(() => context.CallActivityAsync("step", thrown.GetType().Name));
+            return "done";
+        });
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+        await Clock.SettleAsync();
+
+        Assert.Equal(nameof(WorkflowCanceledException), Steps);
     }
 
     [Fact]

@@ -1,6 +1,8 @@
+using ActorCluster.Hosting;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -47,5 +49,64 @@ public sealed class LiveWaitTests : WaitDeployments
         Assert.Equal("bid tea time bid tea time bid tea time", (await EndAsync()).ReadOutputAs<string>());
         Assert.Equal(["'bid'"], (await InfoAsync()).DroppedSignals!);
         Assert.InRange(runs, 1, 6);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Long_waiters_on_two_workers_get_their_own_outcomes_through_a_kill_an_outage_and_a_cancel()
+    {
+        string[] ids = [.. Enumerable.Range(1, 8).Select(number => $"{number}")];
+        var (first, second) = (await DeployStockAsync(), await DeployStockAsync());
+        await Task.WhenAll(ids.Select(id => StartAsync(id)));
+        await FillAsync(1);
+        await FillAsync(1);
+        await AppendAsync("tea", 18, -18);
+        await Clock.SettleAsync();
+
+        first.Dispose();
+        await AppendAsync("tea", 38, -38);
+        await Clock.AdvanceAsync(TimeSpan.FromMinutes(5));
+        await CancelAsync("8");
+        await Client.RaiseEventAsync("7", Bid, 1);
+        await Clock.SettleAsync();
+        await second.StopAsync();
+        await AppendAsync("tea", 48, -48);
+        await DeployStockAsync();
+        await Clock.AdvanceAsync(3 * Day);
+
+        var ends = await Task.WhenAll(ids.Select(id => EndAsync(id)));
+        Assert.Equal(
+            ["20 refused", "20 refused", "40 refused", "40 refused", "50 refused", "timed out refused", "bid refused"],
+            ends[..^1].Select(end => end.ReadOutputAs<string>()));
+        Assert.Equal(OrchestrationRuntimeStatus.Terminated, ends[^1].RuntimeStatus);
+        Assert.Equal(14, (await Cluster.Streams.Of<Shelf>().LoadAsync("sold")).State!.Left);
+    }
+
+    private Task<IHost> DeployStockAsync() => DeployServiceAsync(
+        tasks => tasks.AddOrchestratorFunc<string?, string?>("flow", AwaitStockAsync),
+        configure: worker => worker.Services.AddRefusal<InvalidDataException>());
+
+    /// <summary>Instance n waits for 10 n units. Its second round only returns the outcome.</summary>
+    private static async Task<string?> AwaitStockAsync(TaskOrchestrationContext context, string? outcome)
+    {
+        if (outcome is not null)
+        {
+            return outcome;
+        }
+
+        foreach (var length in new[] { 70_000, 1, 1, 1 })
+        {
+            await context.CallActivityAsync("step", new string('x', length));
+        }
+
+        var wanted = 10 * int.Parse(context.InstanceId);
+        var stocked = WorkflowSignal.When<Shelf, int>("tea", shelf => shelf?.Left >= wanted, shelf => shelf!.Left);
+        var first = await context.WaitForFirstSignalAsync(Day, stocked, Bid);
+        await context.UpdateAsync<Shelf>("sold", _ => [new Filled(1)]);
+        var refusal = await Record.ExceptionAsync(() => context.UpdateAsync<Shelf>("sold", _ => throw new InvalidDataException()));
+        await context.UpdateAsync<Shelf>("sold", _ => [new Filled(1)]);
+        var isRefused = refusal is DecisionRefusedException refused && refused.Is<InvalidDataException>();
+        context.ContinueAsNew($"{(first.Is(stocked, out var left) ? left : first)} {(isRefused ? "refused" : refusal)}");
+        return null;
     }
 }

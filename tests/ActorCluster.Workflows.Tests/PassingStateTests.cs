@@ -78,6 +78,55 @@ public sealed class PassingStateTests : WaitDeployments
         Assert.Equal("10", (await EndAsync()).ReadOutputAs<string>());
     }
 
+    [Fact]
+    public async Task A_plain_publish_before_the_wait_counts_too()
+    {
+        await using var outside = Node.CreateClient();
+        await outside.Topics.PublishAsync("tea", new Filled(10));
+
+        await BeginAsync(AwaitTenAsync);
+
+        Assert.Equal("10", (await Client.GetInstanceAsync("a", getInputsAndOutputs: true))!.ReadOutputAs<string>());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_topic_that_cannot_be_indexed_is_a_problem_that_says_why()
+    {
+        await using var outside = Node.CreateClient();
+        await outside.Topics.ConfigureAsync("shelves", new() { MaxEvents = 100 });
+        await outside.Topics.PublishAsync("tea", new Filled(10));
+        await BeginAsync(AwaitTenAsync);
+
+        await Clock.AdvanceAsync(TimeSpan.FromHours(1));
+
+        await ProblemAsync(WaitProblem.Parked);
+        await Log.WaitForAsync("could not add an index");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Long]
+    public async Task A_request_waits_for_a_first_event_from_a_plain_publish(bool isPublishedBefore)
+    {
+        await using var outside = Node.CreateClient();
+        var hasLooked = new TaskCompletionSource();
+        await (isPublishedBefore ? outside.Topics.PublishAsync("tea", new Filled(10)) : Task.CompletedTask);
+
+        var waiting = Cluster.Streams.Of<Shelf>().WaitUntilAsync("tea", IsFull, Day);
+        await Task.WhenAny(hasLooked.Task, waiting);
+        await (isPublishedBefore ? Task.CompletedTask : outside.Topics.PublishAsync("tea", new Filled(10)));
+
+        Assert.Equal(10, (await waiting)!.State!.Left);
+
+        bool IsFull(Shelf? shelf)
+        {
+            hasLooked.TrySetResult();
+            return HasTen(shelf);
+        }
+    }
+
     [Theory]
     [InlineData("time")]
     [InlineData("guid")]

@@ -25,6 +25,24 @@ public sealed class RaceTests : WaitDeployments
         Assert.False(typeof(SignalWait<int>).IsAssignableTo(typeof(Task)));
     }
 
+    [Fact]
+    public async Task A_wait_that_is_never_awaited_takes_no_signal()
+    {
+        await BeginAsync(async context =>
+        {
+            _ = context.WaitForExternalEvent(Waived);
+            var kept = context.WaitForExternalEvent(Waived);
+            await context.CreateTimer(Day, default);
+            return $"{await context.WaitForExternalEvent(Waived)} {await kept} {await kept}";
+        });
+
+        await Client.RaiseEventAsync("a", Waived, "sam");
+        await Client.RaiseEventAsync("a", Waived, "eve");
+        await Clock.AdvanceAsync(2 * Day);
+
+        Assert.Equal("sam eve eve", (await Client.GetInstanceAsync("a", getInputsAndOutputs: true))!.ReadOutputAs<string>());
+    }
+
     [Theory]
     [InlineData("tea", "tea 10", BeginsWith.Today)]
     [InlineData("tea", "tea 10", BeginsWith.Defaults0)]

@@ -23,7 +23,7 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
 
     public async IAsyncEnumerable<LoadedStream<T?>> FollowAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        yield return await LoadAsync(cancellation).ConfigureAwait(false);
+        yield return await AwaitedTopics.ReadAsync(calls, topic, () => LoadAsync(cancellation), cancellation).ConfigureAwait(false);
         await foreach (var news in SubscribeAsync(cancellation).ConfigureAwait(false))
         {
             if (news.Offset <= _seenOffset)
@@ -61,7 +61,9 @@ internal sealed class AggregateWatch<T>(ClusterCalls calls, string topic, string
     private async IAsyncEnumerable<LoadedStream<T?>> ReadNewsAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         var wanted = new WantedStream(key, _stream.MayBeContinued ? _stream : null);
-        var first = await _pages.ReadFirstAsync(topic, wanted, snapshot: null, cancellation).ConfigureAwait(false);
+        var first = await AwaitedTopics
+            .ReadAsync(calls, topic, () => _pages.ReadFirstAsync(topic, wanted, snapshot: null, cancellation), cancellation)
+            .ConfigureAwait(false);
         Fold<T>? fold = first.IsContinuation ? null : new(calls, FoldedStream<T>.Empty with { LogId = first.LogId }, FoldPurpose.Keep);
         await foreach (var events in _pages.FollowAsync(StreamPages.PathOf(topic, key), first, cancellation).ConfigureAwait(false))
         {

@@ -35,7 +35,9 @@ internal sealed class StreamStates<T>(ClusterCalls calls, string topic, string k
 
     private async IAsyncEnumerable<PassedState> ReadCurrentAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (stream, state) = await new AggregateLoader<T>(calls, topic, key).LoadForUpdateAsync(cancellation).ConfigureAwait(false);
+        var loader = new AggregateLoader<T>(calls, topic, key);
+        var (stream, state) = await AwaitedTopics.ReadAsync(calls, topic, () => loader.LoadForUpdateAsync(cancellation), cancellation)
+            .ConfigureAwait(false);
         yield return StateOf(stream, state);
     }
 
@@ -44,7 +46,9 @@ internal sealed class StreamStates<T>(ClusterCalls calls, string topic, string k
         var latest = _cache.Find<T>(_ofLatest);
         var isOvertaken = latest?.Version > seen + 1;
         var cached = isOvertaken ? _cache.Find<T>(OfLastRead) : latest;
-        var (stream, first) = await BeginAsync(cached?.Version <= seen + 1 ? cached : null, seen, cancellation).ConfigureAwait(false);
+        var usable = cached?.Version <= seen + 1 ? cached : null;
+        var (stream, first) = await AwaitedTopics.ReadAsync(calls, topic, () => BeginAsync(usable, seen, cancellation), cancellation)
+            .ConfigureAwait(false);
         long? shown = null;
         if (stream.Version > seen)
         {

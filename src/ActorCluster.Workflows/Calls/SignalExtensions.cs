@@ -10,11 +10,15 @@ namespace ActorCluster.Workflows;
 public static class SignalExtensions
 {
     /// <summary>Waits for the signal, and returns its value. One that has arrived earlier counts.</summary>
+    /// <remarks>Nothing could close a wait without a token, so that takes no signal until it is awaited.</remarks>
     public static SignalWait<T> WaitForExternalEvent<T>(
         this TaskOrchestrationContext context, WorkflowSignal<T> signal, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return new(context.WaitForExternalEvent<T>(NameOf(signal), cancellation));
+        var name = NameOf(signal);
+        return cancellation.CanBeCanceled
+            ? new(context.WaitForExternalEvent<T>(name, cancellation))
+            : new(() => context.WaitForExternalEvent<T>(name, cancellation));
     }
 
     /// <summary>Waits for the signal for a limited time, and returns its value.</summary>

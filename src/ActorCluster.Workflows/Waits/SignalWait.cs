@@ -9,10 +9,13 @@ namespace ActorCluster.Workflows;
 /// <typeparam name="T">The wait's result.</typeparam>
 public sealed class SignalWait<T>
 {
-    private readonly Task<T> _wait;
+    private readonly Lazy<Task<T>> _wait;
 
-    internal SignalWait(Task<T> wait) => _wait = wait;
+    internal SignalWait(Task<T> wait) => _wait = new(wait);
+
+    /// <param name="begin">Is called at the first <c>await</c>.</param>
+    internal SignalWait(Func<Task<T>> begin) => _wait = new(begin);
 
     /// <summary>The compiler calls this for an <c>await</c>.</summary>
-    public TaskAwaiter<T> GetAwaiter() => _wait.GetAwaiter();
+    public TaskAwaiter<T> GetAwaiter() => _wait.Value.GetAwaiter();
 }
