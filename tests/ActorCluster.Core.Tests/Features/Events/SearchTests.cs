@@ -47,6 +47,16 @@ public sealed class SearchTests
         Assert.Equal(isFound, new TextPattern(text, isWhole).IsIn([0xff, .. Encoding.UTF8.GetBytes(value)]));
 
     [Theory]
+    [InlineData("42", 0)]
+    [InlineData("42-c0ffee", 1)]
+    public void Only_a_long_text_matches_a_part_of_a_message_id(string text, int hits)
+    {
+        _bus.Do(new Publish("t", [EventBus.EventOf("k") with { MessageId = "ab-42-c0ffee" }]));
+
+        Assert.Equal(hits, OffsetsOf(All with { Text = new(text, false) }).Count);
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public void The_steps_of_a_search_find_what_a_filtered_read_finds(int seed)
     {
