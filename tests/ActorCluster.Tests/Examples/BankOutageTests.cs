@@ -78,7 +78,7 @@ public sealed class BankOutageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_orders_write_nothing_and_name_the_breaker_with_its_last_error()
+    public async Task Waiting_orders_write_nothing_and_name_the_circuit_with_its_last_error()
     {
         await OpenAsync();
         await PlaceAsync(50);
@@ -92,7 +92,7 @@ public sealed class BankOutageTests : IAsyncLifetime
         var listed = (await _host.Cluster.Breakers.ListAsync()).Breakers.Single(each => each.Name == name);
         var timeline = await ((ActorClusterClient)_host.Cluster).Calls.GetAsync($"/v1/workflows/payment-{_orders}/timeline", default);
         Assert.Equal(error, listed.Reason);
-        Assert.Contains($"held by the open breaker '{name}'; its last error: {error}", timeline.ToString().Replace("\\u0027", "'"));
+        Assert.Contains($"held by its open circuit; the last error: {error}", timeline.ToString());
         await WhenWarningsAreAsync($"55 calls of activity 'Charge' wait behind open circuits; the last error: {error}");
         Assert.Equal(ServiceState.Degraded, Node.Replica.ServiceBoard.All.Single().State);
     }

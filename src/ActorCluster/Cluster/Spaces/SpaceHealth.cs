@@ -1,5 +1,7 @@
+using ActorCluster.Admission;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Services;
 using ActorCluster.Spaces.Replicas;
 using ActorCluster.Spaces.Transport;
 
@@ -9,8 +11,12 @@ namespace ActorCluster.Spaces;
 internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster)
 {
     private const int MaxWarnings = 10;
+    private const string ZoneKind = "zone";
 
     public static readonly string[] States = ["awake", "asleep", "moving", "creating", "restoring", "unavailable"];
+
+    /// <summary>The kinds whose alerts cover named spaces too.</summary>
+    private static readonly string[] AlertedKinds = [KnownCircuit.Kind, SpaceQuota.WarningKind, ZoneKind];
 
     public string StateOf(Space space) => space.Layout switch
     {
@@ -23,16 +29,28 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
     };
 
     /// <summary>The problems of this node's replicas, and the spaces that have lost their majority or could soon lose it.</summary>
-    public IEnumerable<string> Warnings(bool withCauses)
+    public IEnumerable<Concern> Concerns(bool withCauses)
     {
-        var own = held.All.SelectMany(
-            replica => replica.Shortage is { } shortage ? [shortage] : replica.Report?.Warnings ?? [],
-            (replica, text) => $"space {replica.Space.Name}: {text}");
+        var own = held.All.SelectMany(ConcernsOf, (replica, concern) => Of(replica.Space, concern));
         var spaces = plans.Current.Spaces.ToLookup(space => StateOf(space) == "unavailable");
-        var risks = spaces[false].SelectMany(OwnRisksOf, (space, text) => $"space {space.Name}: {text}");
-        List<string> all = [.. spaces[true].Select(OutageOf), .. own.Order(StringComparer.Ordinal), .. risks];
+        var risks = spaces[false].SelectMany(OwnRisksOf, Of);
+        var outages = Concern.Of(spaces[true].Select(OutageOf));
+        List<Concern> all = [.. outages, .. own.OrderBy(each => each.Text, StringComparer.Ordinal), .. risks];
         var shown = withCauses ? MaxWarnings : 0;
-        return all.Count > shown ? [.. all.Take(shown), $"spaces have {all.Count} warnings: see 'actorcluster space list'"] : all;
+        if (all.Count <= shown)
+        {
+            return all;
+        }
+
+        var kind = all.Skip(shown).Any(each => each.Kind == Concern.OtherKind) ? Concern.OtherKind : all[shown].Kind;
+        return [.. all.Take(shown), new($"spaces have {all.Count} warnings: see 'actorcluster space list'") { Kind = kind }];
+
+        static IEnumerable<Concern> ConcernsOf(HostedSpace replica) => replica.Shortage is { } shortage ? [new(shortage)]
+            : replica.Report is { } report ? report.Concerns ?? Concern.Of(report.Warnings)
+            : [];
+
+        static Concern Of(Space space, Concern concern) =>
+            new($"space {space.Name}: {concern.Text}") { Kind = AlertedKinds.Contains(concern.Kind) ? concern.Kind : Concern.OtherKind };
     }
 
     /// <summary>The nodes that should have a replica of a space, but are silent or whose replica has failed.</summary>
@@ -70,21 +88,23 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
         + (space.Layout.Replicas.Any(each => beats.IsLost(each.Node)) ? $", or {cluster.Self} is cut off from it" : "");
 
     public IEnumerable<string> RisksOf(Space space) => MissingOf(space) is [_, ..] missing
-        ? OwnRisksOf(space).Prepend($"replicas are missing: this node hears none at {string.Join(", ", missing)}")
-        : OwnRisksOf(space);
+        ? OwnRisksOf(space).Select(risk => risk.Text).Prepend($"replicas are missing: this node hears none at {string.Join(", ", missing)}")
+        : OwnRisksOf(space).Select(risk => risk.Text);
 
     /// <summary>Leaves out missing replicas, because a silent node and a failed replica each have a warning already.</summary>
-    private IEnumerable<string> OwnRisksOf(Space space)
+    private IEnumerable<Concern> OwnRisksOf(Space space)
     {
         if (ZoneOfMajority(space) is { } zone)
         {
-            yield return $"a majority of the voters is in zone '{zone}', so an outage of that zone stops the space";
+            var text = $"a majority of the voters is in zone '{zone}', so an outage of that zone stops the space";
+            yield return new(text) { Kind = ZoneKind };
         }
 
         // A replica that is awake warns by itself.
         if (beats.SleptBytesOf(cluster.Self, space.Layout.Group) is { } bytes && FillLevel.IsHigh(bytes, space.QuotaBytes))
         {
-            yield return $"it uses more than {FillLevel.WarningPercent} % of its quota of {space.QuotaBytes} bytes";
+            var text = $"it uses more than {FillLevel.WarningPercent} % of its quota of {space.QuotaBytes} bytes";
+            yield return new(text) { Kind = SpaceQuota.WarningKind };
         }
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core.Storage;
@@ -137,17 +138,20 @@ internal sealed class SpaceHostingFeature : Feature
         var transfer = new LeadershipTransfer(replica.Name, node.Beats, replica.Control, replica.UpkeepTime);
         var moves = new GroupMoves(hosted, node.Plan, node.Default.Group, replica.View, replica.MemberChanges, transfer, replica.Formats);
         var duties = new GroupDuties(
-            hosted, work, replica.Background.Add(moves.Declaration), () => running.LeaderWarnings.Concat(OwnWarningsOf(replica)),
+            hosted, work, replica.Background.Add(moves.Declaration),
+            () => Concern.Of(running.LeaderWarnings).Concat(OwnWarningsOf(replica)),
             BackupRestore.PathOf(replica.Settings), replica.UpkeepTime, Logging.GetLogger(node.System, typeof(GroupDuties)));
         return new(running, work, duties);
     }
 
     /// <summary>Leaves out the warnings that all replicas of the node share.</summary>
-    private static IEnumerable<string> OwnWarningsOf(Replica replica)
+    private static IEnumerable<Concern> OwnWarningsOf(Replica replica)
     {
         var found = replica.Node.Checkup.Last;
         string[] ofNode = [.. found.Warnings, .. found.PublicWarnings];
-        return replica.Status().Warnings.Concat(replica.Check()).Except(ofNode);
+        var withCauses = replica.Users.ShowsCauses;
+        return replica.AllWarnings.All(withCauses).Select(warning => warning.ShownWith(withCauses)).Concat(Concern.Of(replica.Check()))
+            .ExceptBy(ofNode, warning => warning.Text);
     }
 }
 

@@ -51,8 +51,10 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
             new SpreadApi(new TopicSpreading(replica.Node.Plan, replica.Node.SpaceAccess), replica.IsDefault)));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.IsDefault ? replica.Node.SpaceHealth.Warnings(withCauses) : [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Concern> Concerns(Replica replica, bool withCauses) =>
+        replica.IsDefault ? replica.Node.SpaceHealth.Concerns(withCauses) : [];
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         from metric in new SpaceMetrics(replica.Node.Plan, replica.Node.SpaceHealth, replica.Node.HostedSpaces).All

@@ -1,9 +1,10 @@
+using ActorCluster.Breakers;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Sagas;
 
 /// <summary>The warnings and metrics of sagas.</summary>
-internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGroup group, TimeProvider time)
+internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGroup group, CircuitBreakers breakers, TimeProvider time)
 {
     private const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
     private const int MaxSteps = 5;
@@ -56,5 +57,9 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
     /// <summary>Empty if this node is not the leader, because it would not learn of a step's next success.</summary>
     private IEnumerable<FailingStep> Failing() => view.Member.LeaderRules is null
         ? []
-        : sagas.Registry.Failing.At(time.GetUtcNow().ToUnixTimeMilliseconds());
+        : sagas.Registry.Failing.At(time.GetUtcNow().ToUnixTimeMilliseconds()).Where(step => !IsBehindOpenBreaker(step));
+
+    /// <summary>That breaker has the warning and the alert for the same cause.</summary>
+    private bool IsBehindOpenBreaker(FailingStep step) =>
+        step.Breaker is { } name && breakers.Status().Any(each => each.Dependency == name && each.State != BreakerState.Closed);
 }

@@ -87,7 +87,8 @@ internal sealed class SagasFeature : ServedFeature
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
         viewer.MayRead("+sagas/") ? MonitoringOf(replica).ClusterConcerns() : [];
 
-    private static SagaMonitoring MonitoringOf(Replica replica) => new(replica.SagaService, replica.View, replica.Group, replica.Time);
+    private static SagaMonitoring MonitoringOf(Replica replica) =>
+        new(replica.SagaService, replica.View, replica.Group, replica.Breakers, replica.Time);
 
     private static void AddTasks(Replica replica, TimeProvider time)
     {

@@ -21,10 +21,20 @@ internal sealed class FailingSteps
     {
         if (move.Outcome is StepOutcome.Retry || (move.Outcome is StepOutcome.Succeeded { IsSkipped: false } && HasStepOf(saga.Definition)))
         {
-            var step = move.Compensating ? $"{saga.Steps[move.Step]} (compensation)" : saga.Steps[move.Step];
-            Update(saga.Definition, step, (move.Outcome as StepOutcome.Retry)?.Error, nowUnixMs);
+            Update(saga.Definition, NameOf(saga, move.Step, move.Compensating), (move.Outcome as StepOutcome.Retry)?.Error, nowUnixMs);
         }
     }
+
+    /// <summary>Takes a call that a breaker has refused. That is how a step's breaker gets known.</summary>
+    public void NoteRefusal(SagaState saga, OpenStep step, string breaker)
+    {
+        var name = NameOf(saga, step.Step, step.Compensating);
+        ImmutableInterlocked.Update(ref _steps, steps =>
+            [.. steps.Select(each => each.Definition == saga.Definition && each.Step == name ? each with { Breaker = breaker } : each)]);
+    }
+
+    private static string NameOf(SagaState saga, int step, bool isCompensating) =>
+        isCompensating ? $"{saga.Steps[step]} (compensation)" : saga.Steps[step];
 
     private static IEnumerable<FailingStep> Recent(IEnumerable<FailingStep> steps, long nowUnixMs) =>
         steps.Where(step => nowUnixMs - step.LastUnixMs < KeptMs);
@@ -35,11 +45,16 @@ internal sealed class FailingSteps
     {
         var before = Recent(steps, nowUnixMs).FirstOrDefault(each => each.Definition == definition && each.Step == step);
         var others = Recent(steps, nowUnixMs).Where(each => each != before);
+        var failures = (before?.Failures ?? 0) + 1;
         return error is null
             ? [.. others]
-            : [new(definition, step, (before?.Failures ?? 0) + 1, error, nowUnixMs), .. others.Take(MaxSteps - 1)];
+            : [new(definition, step, failures, error, nowUnixMs) { Breaker = before?.Breaker }, .. others.Take(MaxSteps - 1)];
     });
 }
 
 /// <summary>A step's failures in a row over all sagas of a definition, with the last one's error and time.</summary>
-internal sealed record FailingStep(string Definition, string Step, long Failures, string Error, long LastUnixMs);
+internal sealed record FailingStep(string Definition, string Step, long Failures, string Error, long LastUnixMs)
+{
+    /// <summary>The last one that has refused a call of the step; null if none has.</summary>
+    public string? Breaker { get; init; }
+}

@@ -49,9 +49,14 @@ internal sealed class NodeCapacity(
     {
         var ofDisk = Disk?.ProblemOf(Limits.Storage) ?? Disk?.ProblemOf(Limits.Reserve);
         var ofKeys = ProblemOfState(Limits.Keys);
-        var ofQuota = ProblemOfState(Limits.Storage) ?? Quota?.EarlyWarning;
+        var ofQuota = ProblemOfState(Limits.Storage);
         string?[] problems = [ofKeys, ofDisk, ofQuota, ProblemOf(Limits.Overdraft)];
         var warnings = Concern.Of(problems.OfType<string>().Concat(Counts.Warnings()));
+        if (ofQuota is null && Quota?.EarlyWarning is { } near)
+        {
+            warnings = warnings.Prepend(new(near) { Kind = SpaceQuota.WarningKind });
+        }
+
         return ofKeys is null && view.KeySpace.EarlyWarning(KeyRoom) is { } early
             ? warnings.Prepend(new(early) { Kind = "quota" })
             : warnings;

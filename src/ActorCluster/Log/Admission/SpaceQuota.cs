@@ -7,6 +7,9 @@ namespace ActorCluster.Admission;
 /// <param name="bytesInFlight">Returns the size of this node's commands that are admitted, but not applied yet.</param>
 internal sealed class SpaceQuota(string space, Func<long> quotaBytes, NodeView view, Func<long> bytesInFlight)
 {
+    /// <summary>The <see cref="Concern.Kind"/> of the <see cref="EarlyWarning"/>.</summary>
+    public const string WarningKind = "space-quota";
+
     /// <summary>Running work may take the quota once more, and at least this much.</summary>
     private const long MinOverdraftBytes = 64 << 20;
 

@@ -34,8 +34,8 @@ public sealed class ActivityCircuitTests
         _rig.Turn("failing", End());
         Assert.Equal(long.MaxValue, _rig.Ask<WorkflowDuties>(new WorkflowDutiesQuery(0)).DueUnixMs);
         Assert.Empty(_rig.Ask<WorkAges>(new WorkAgesQuery()).Queues);
-        const string held = "activity 'step', held by the open breaker 'breaker 2' and 1 more";
-        Assert.Equal(held + "; its last error: Broken: it broke", WaitOf("b", WaitDepth.ForOne));
+        const string held = "activity 'step', held by its open circuit on each of 2 workers";
+        Assert.Equal(held + "; the last error: Broken: it broke", WaitOf("b", WaitDepth.ForOne));
         Assert.Equal(held, WaitOf("b", WaitDepth.ForOne with { HidesOthers = true }));
     }
 
@@ -163,7 +163,7 @@ public sealed class ActivityCircuitTests
         _rig.Pass(100);
 
         Assert.All(["queued", "new"], id => Assert.Equal(WorkflowFailure.BreakerOpenType, _rig.TurnOf(id).New[^1].Failure!.Type));
-        Assert.Contains("held by the open breaker", WaitOf("handed out", WaitDepth.ForOne));
+        Assert.Contains("held by its open circuit", WaitOf("handed out", WaitDepth.ForOne));
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class ActivityCircuitTests
         }
 
         _rig.Pass(1);
-        Assert.Contains("held by the open breaker", WaitOf("a", WaitDepth.ForOne));
+        Assert.Contains("held by its open circuit", WaitOf("a", WaitDepth.ForOne));
     }
 
     [Theory]
@@ -256,7 +256,7 @@ public sealed class ActivityCircuitTests
         _rig.Restart();
         _rig.Turn("a", Tagged(0, "step", WorkflowTags.Fallback, "true"));
 
-        Assert.Contains("held by the open breaker", WaitOf("a", WaitDepth.ForOne));
+        Assert.Contains("held by its open circuit", WaitOf("a", WaitDepth.ForOne));
     }
 
     [Theory]

@@ -121,9 +121,9 @@ internal sealed class WaitText(bool hidesOthers)
     /// <param name="latest">The circuit with the latest failure, which may be another instance's.</param>
     /// <param name="count">How many circuits are open.</param>
     public string OpenCircuits(WorkItem item, WorkerCircuit latest, int count) =>
-        $"{Work(item.Kind, item.Name)}, held by the open breaker '{latest.Breaker.Name}'"
-        + (count > 1 ? $" and {count - 1} more" : "")
-        + (hidesOthers || latest.LastError == "" ? "" : $"; its last error: {latest.LastError}");
+        $"{Work(item.Kind, item.Name)}, held by its open circuit"
+        + (count > 1 ? $" on each of {count} workers" : "")
+        + (hidesOthers || latest.LastError == "" ? "" : $"; the last error: {latest.LastError}");
 
     public string Unlock(string holder) => $"{Holder(holder)} to release its lock";
 

@@ -9,7 +9,7 @@ internal sealed class GroupDuties(
     HostedSpace hosted,
     PendingWork work,
     RunningTask moving,
-    Func<IEnumerable<string>> findWarnings,
+    Func<IEnumerable<Concern>> findWarnings,
     string backupPath,
     TimeProvider time,
     ILoggingAdapter logger)
@@ -17,12 +17,12 @@ internal sealed class GroupDuties(
     /// <summary>Longer than an application needs to connect its worker to a space that has got work.</summary>
     private const long WorkerTimeoutMs = 5000;
 
-    private volatile IReadOnlyList<string> _warnings = [];
+    private volatile IReadOnlyList<Concern> _warnings = [];
     private long? _workerDueMs;
     private bool _hasBackup = hosted.Space.Layout.Stage == SpaceStage.Restoring;
 
     /// <summary>The problems that the last run has found.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
+    public IReadOnlyList<Concern> Warnings => _warnings;
 
     public async Task RunOnceAsync()
     {

@@ -43,11 +43,11 @@ internal sealed class RunningReplica(
     public IEnumerable<string> LeaderWarnings =>
         view.WithoutLeader > LeaderlessWarningAfter && view.BrokenLink is null ? [ReplicaReport.Leaderless] : [];
 
-    public ReplicaReport Report(IReadOnlyList<string> warnings)
+    public ReplicaReport Report(IReadOnlyList<Concern> warnings)
     {
         var member = view.Member;
         var role = member.Configuration.IsLearner(view.Name) ? "learner" : member.Role;
-        return new(role, member.Term.Value, IsServing, Applied, Bytes, warnings);
+        return new(role, member.Term.Value, IsServing, Applied, Bytes, [.. warnings.Select(each => each.Text)]) { Concerns = warnings };
     }
 
     public void Deliver(PeerEnvelope envelope, IActorRef sender) => requests.Role?.Tell(envelope, sender);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Replication.Peers;
@@ -40,6 +41,10 @@ internal sealed record ReplicaReport(string Role, long Term, bool IsServing, lon
 {
     /// <summary>The warning of a replica that has been without a leader for longer than an election takes.</summary>
     public const string Leaderless = "it has no leader";
+
+    /// <summary>The warnings with their kinds. Only a running replica's report has them, at its own node.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Concern>? Concerns { get; init; }
 }
 
 /// <summary>Sends this node's <see cref="NodeBeat"/>, and keeps the latest of each node. Thread-safe.</summary>

@@ -146,6 +146,10 @@ internal sealed class SagaActor(
             case CallFailed ended:
                 ended.Room?.Dispose();
                 _run.Failed(ended.Call, ended.Cause);
+                if (ended.Cause is BreakerOpenException refusal)
+                {
+                    leader.Registry.Failing.NoteRefusal(first.Saga, ended.Call.Step, refusal.Dependency);
+                }
 
                 // The news that the breaker is closed may have overtaken its refusal.
                 if (ended.Cause is BreakerOpenException open && ended.BreakerClosings != _breakerClosings)
