@@ -14,29 +14,10 @@ internal sealed class BatchedWriter(HttpContext context)
     private readonly PipeWriter _body = context.Response.BodyWriter;
 
     /// <summary>Sends the headers: some clients wait for them before their first message.</summary>
-    /// <param name="context">The call.</param>
-    /// <param name="answersFirstRequest">Lets the headers go with the first response, if its request has arrived already.</param>
-    public static async Task<BatchedWriter> OpenAsync(ServerCallContext context, bool answersFirstRequest = false)
+    public static async Task<BatchedWriter> OpenAsync(ServerCallContext context)
     {
-        var http = context.GetHttpContext();
-        if (!answersFirstRequest || !HasArrived(http.Request.BodyReader))
-        {
-            await context.WriteResponseHeadersAsync(Metadata.Empty);
-        }
-
-        return new BatchedWriter(http);
-
-        static bool HasArrived(PipeReader body)
-        {
-            if (!body.TryRead(out var read))
-            {
-                return false;
-            }
-
-            var hasArrived = !read.Buffer.IsEmpty;
-            body.AdvanceTo(read.Buffer.Start);
-            return hasArrived;
-        }
+        await context.WriteResponseHeadersAsync(Metadata.Empty);
+        return new BatchedWriter(context.GetHttpContext());
     }
 
     public ValueTask WriteAsync(IMessage message, CancellationToken cancellationToken)

@@ -29,7 +29,7 @@ internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseH
         IServerStreamWriter<LeaseKeepAliveResponse> responseStream,
         ServerCallContext context)
     {
-        var writer = await BatchedWriter.OpenAsync(context, answersFirstRequest: true);
+        var writer = await BatchedWriter.OpenAsync(context);
         var renewals = Channel.CreateBounded<(long Id, Task<long> Ttl)>(MaxUnansweredRenewals);
         var urgency = new RenewalUrgency(time);
         var isBackground = context.GetHttpContext().Request.Headers.ContainsKey(Client.KeyLease.BackgroundHeader);
