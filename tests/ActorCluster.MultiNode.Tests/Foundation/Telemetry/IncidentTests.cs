@@ -84,7 +84,7 @@ public sealed class IncidentTests
         await fourth.Task.WaitAsync(ServedNode.Patience);
 
         await Eventually.HoldsAsync("the step is shown", async () =>
-            await node.ConcernsAsync() == "n1: step pay of saga order has failed 3 times in a row: the bank is down");
+            await node.ConcernsAsync() == "step pay of saga order has failed 3 times in a row: the bank is down");
         Assert.Contains("""saga_step_failures{node="n1",definition="order",step="pay"} 3""", await node.GetAsync("/metrics"));
         back.SetResult();
         await Eventually.HoldsAsync("no concern", async () => await node.ConcernsAsync() == "");
@@ -118,7 +118,7 @@ public sealed class IncidentTests
         await node.PostAsync(
             "/v1/topics/t/groups/g/dead-letter", $$"""{"member":"m","generation":{{received.GetProperty("generation")}},"offsets":[1]}""");
 
-        await node.ShowsAsync("n1: read model m is paused");
+        await node.ShowsAsync("read model m is paused");
         var metrics = await node.GetAsync("/metrics");
         Assert.Contains("""consumer_group_dead_letters{node="n1",topic="t",group="g"} 1""", metrics);
         Assert.Contains("""keys_quota_bytes{node="n1"} 5000000""", metrics);
@@ -128,6 +128,6 @@ public sealed class IncidentTests
 
         Assert.DoesNotContain("skipped", await node.ConcernsAsync());
         await node.PostAsync("/v1/read-models/m/resume");
-        await node.ShowsAsync("n1: read model m has skipped 1 event");
+        await node.ShowsAsync("read model m has skipped 1 event");
     }
 }

@@ -18,6 +18,9 @@ namespace ActorCluster.MultiNode.Tests.Access;
 /// <summary>Tries each method and route without credentials, with all permissions but one that it needs, and with just those.</summary>
 public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<GuardedNode>
 {
+    /// <summary>These show the items that the caller may read, and refuse only one who may read none.</summary>
+    private static readonly string[] FilteredLists = ["GET /v1/topics", "GET /v1/schedules", "GET /ui/api/topics", "GET /ui/api/keys"];
+
     private readonly ClusterNode _node = guarded.Node;
     private readonly RouteTable _routes = new(FeatureList.All);
 
@@ -35,7 +38,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
     public async Task A_request_needs_exactly_its_permissions(string way, string needs, string body)
     {
         await PrepareKeysAsync();
-        foreach (var (user, expected) in await CallersAsync(needs))
+        foreach (var (user, expected) in await CallersAsync(needs, isFiltered: FilteredLists.Contains(way.Split('?')[0])))
         {
             foreach (var (entrance, send) in Entrances(way, RouteCase.ToJson(body, _ => "1")))
             {
@@ -50,7 +53,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
         }
     }
 
-    private async Task<List<(string? User, Outcome Expected)>> CallersAsync(string needs)
+    private async Task<List<(string? User, Outcome Expected)>> CallersAsync(string needs, bool isFiltered)
     {
         List<(string?, Outcome)> callers = [(null, needs == AccessCase.Anyone ? Outcome.Admitted : Outcome.NoLogin)];
         if (needs == AccessCase.Root)
@@ -60,7 +63,8 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
         else
         {
             var needed = needs is AccessCase.Anyone or AccessCase.AnyUser ? [] : needs.Split(", ").Select(TestUsers.Permission).ToList();
-            foreach (var permissions in needed.SelectMany(AllButOneKeyOf))
+            var lacking = needed.SelectMany(each => isFiltered && !each.Keys.IsSingle ? [AllButReading(each)] : AllButOneKeyOf(each));
+            foreach (var permissions in lacking)
             {
                 callers.Add((await _node.AddUserAsync(null, permissions), Outcome.Denied));
             }
@@ -69,6 +73,18 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
         }
 
         return [.. callers, ("root", Outcome.Admitted)];
+    }
+
+    private static KeyPermission[] AllButReading(KeyPermission prefix)
+    {
+        var first = prefix.Keys.Key.ToArray();
+        byte[] end = [.. first[..^1], (byte)(first[^1] + 1)];
+        return
+        [
+            new(KeyAccess.ReadWrite, new KeyRange(new byte[1], first)),
+            new(KeyAccess.Write, prefix.Keys),
+            new(KeyAccess.ReadWrite, KeyRange.From(end)),
+        ];
     }
 
     /// <summary>Sets of permissions that lack only reading, or only writing, one key.</summary>
