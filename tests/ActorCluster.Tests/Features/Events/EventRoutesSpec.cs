@@ -213,7 +213,7 @@ public sealed partial class EventRoutesSpec(EventNode node) : IClassFixture<Even
         await node.CallAsync(200, "POST gone/groups/g/dead-letter", """{"member": "m", "generation": 1, "offsets": [1]}""");
         await node.CallAsync(200, "DELETE gone.g.dead");
         Assert.Equal("""{"count":0,"gone":1}""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
-        Assert.Equal("""{"count":0}""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
+        Assert.StartsWith("""{"count":0,"unchanged":"none was left""", $"{await node.CallAsync(200, "POST gone/groups/g/redrive")}");
     }
 
     [Theory]

@@ -54,7 +54,8 @@ internal sealed class PeerDirectory
     /// <summary>A peer's member actor; null if the peer is unknown. A space's has another path, and needs a selection.</summary>
     public ICanTell? RefOf(NodeId peer) => _peers.GetValueOrDefault(peer)?.Ref switch
     {
-        { } actor when actor.Path.ToStringWithoutAddress() is not MemberPath and var path => SelectionOf(peer, path),
+        { } actor when actor.Path.ToStringWithoutAddress() is not MemberPath and var path
+            && path.StartsWith(Guardian, StringComparison.Ordinal) => SelectionOf(peer, path),
         var actor => actor,
     };
 
