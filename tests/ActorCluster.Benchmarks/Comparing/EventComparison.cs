@@ -33,7 +33,10 @@ internal static class EventComparison
         if (plan.HasPeers)
         {
             brokers.Add(await StartPeerAsync(started, "JetStream", flushes: false));
-            brokers.Add(await StartPeerAsync(started, "JetStream, flushing", flushes: true));
+            if (await NatsCluster.CanFlushAsync())
+            {
+                brokers.Add(await StartPeerAsync(started, "JetStream, flushing", flushes: true));
+            }
         }
 
         return await new Comparison<IBroker>(plan, brokers, Loads).RunAsync("Events");

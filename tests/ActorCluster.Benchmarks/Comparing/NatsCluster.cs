@@ -21,6 +21,9 @@ internal sealed class NatsCluster : IAsyncDisposable
 
     public IReadOnlyList<int> ProcessIds => _processes.ConvertAll(process => process.Id);
 
+    /// <summary>The setting for that came with release 2.10.</summary>
+    public static async Task<bool> CanFlushAsync() => Version.Parse(await Tool.VersionOfAsync(Program)) >= new Version(2, 10);
+
     /// <param name="flushes">Whether an event is on disk before it is acknowledged.</param>
     public async Task StartAsync(bool flushes)
     {
