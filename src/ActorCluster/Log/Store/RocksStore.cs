@@ -56,8 +56,22 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
             : Enumerable.Range(1, byte.MaxValue - 1).Sum(number => RowSizes.Measure(this, new((byte)number), [], []));
     }
 
-    public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
-        Buffer.TryGet(table, key, out var value) ? value : database.Get(ReadOptions, table, key);
+    /// <summary>Remembers a missing row, because each check of a new stream or workflow asks for it again before it is written.</summary>
+    public byte[]? Get(Table table, ReadOnlySpan<byte> key)
+    {
+        if (Buffer.TryGet(table, key, out var value))
+        {
+            return value;
+        }
+
+        value = database.Get(ReadOptions, table, key);
+        if (value is null && !_buffer.IsFull)
+        {
+            _buffer.Set(table, key, value: null, isNew: true);
+        }
+
+        return value;
+    }
 
     public IStoreCursor Scan(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isDescending = false)
     {
@@ -151,9 +165,17 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
             return;
         }
 
+        // A store that is read-only, or whose disk is full, refuses even an empty batch.
+        var rows = _buffer.InOrder(table);
+        if (rows.Count == 0)
+        {
+            _buffer.Clear(table);
+            return;
+        }
+
         var (batch, family, deletions) = (Batch, database.FamilyOf(table), 0);
         Span<byte> room = stackalloc byte[RocksDatabase.StackKeyBytes];
-        foreach (var (key, value) in _buffer.InOrder(table))
+        foreach (var (key, value) in rows)
         {
             fixed (byte* whole = RocksDatabase.KeyOf(table, key, room), content = value)
             {

@@ -23,7 +23,7 @@ internal sealed class RowBuffer
 
     public bool Has(Table table) => _tables[table.Number] is { Count: > 0 };
 
-    /// <summary>Whether the row was written here. Its value is null if it was deleted.</summary>
+    /// <summary>Whether the row was set here. Its value is null if it was deleted, or is known to be missing.</summary>
     public bool TryGet(Table table, ReadOnlySpan<byte> key, out byte[]? value)
     {
         var slot = default(Slot);

@@ -63,6 +63,9 @@ public sealed class StoreTests : IDisposable
     [InlineData("insert delete put delete", 0)]
     [InlineData("insert flush delete", 1)]
     [InlineData("put flush delete insert delete", 1)]
+    [InlineData("get put delete", 0)]
+    [InlineData("get put flush delete", 1)]
+    [InlineData("put flush get delete", 1)]
     public void A_deletion_reaches_the_disk_only_if_its_row_may_be_there(string steps, int deletions)
     {
         var store = _stores.Open();
@@ -71,6 +74,7 @@ public sealed class StoreTests : IDisposable
             ["insert"] = () => store.Insert(new(5), "k"u8, "new"u8),
             ["put"] = () => store.Put(new(5), "k"u8, "any"u8),
             ["delete"] = () => store.Delete(new(5), "k"u8),
+            ["get"] = () => store.Get(new(5), "k"u8),
             ["flush"] = store.WritePending,
         };
 
@@ -79,6 +83,21 @@ public sealed class StoreTests : IDisposable
 
         Assert.Null(store.Get(new(5), "k"u8));
         Assert.Equal(deletions, store.Deletions);
+    }
+
+    [Fact]
+    public void A_read_only_store_scans_a_table_after_it_has_missed_a_row()
+    {
+        var written = _stores.Open();
+        written.Put(new(5), "k"u8, "v"u8);
+        using var checkpoint = written.Checkpoint();
+        var files = new DirectoryInfo(written.Database.Folder).GetFiles().Where(file => file.Name != "LOCK");
+        var store = _stores.OpenLent(folder => files.Sum(file => file.CopyTo(Path.Combine(folder, file.Name)).Length));
+
+        Assert.Null(store.Get(new(5), "other"u8));
+
+        using var rows = store.Scan(new(5), [], []);
+        Assert.True(rows.MoveNext());
     }
 
     [Fact]
