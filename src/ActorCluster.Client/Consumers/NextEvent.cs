@@ -10,13 +10,18 @@ namespace ActorCluster.Client.Consumers;
 /// <param name="hasEnded">Whether the consumer stops, or must join again.</param>
 internal sealed class NextEvent(HandlerSlots slots, Func<bool> hasEnded)
 {
+    private const int MaxHandlersWithEmptyCommits = 16;
+
     private readonly long _ticket = Random.Shared.NextInt64(1, long.MaxValue);
 
     /// <summary>0 if the commit is to bring no event.</summary>
     public long Ticket => hasEnded() ? 0 : _ticket;
 
-    /// <summary>Whether even an empty commit is worth sending. Concurrent handlers do better by sharing one acknowledgement.</summary>
-    public bool IsWorthEmptyCommit => Ticket != 0 && slots.Count == 1;
+    /// <summary>
+    /// Whether even an empty commit is worth sending. It waits for the log once, and an acknowledgement with the next receive twice. But
+    /// many handlers do better by sharing those two calls.
+    /// </summary>
+    public bool IsWorthEmptyCommit => Ticket != 0 && slots.Count <= MaxHandlersWithEmptyCommits;
 
     public ReceiveResponse? Response { get; set; }
 

@@ -30,6 +30,29 @@ public sealed class NextEventTests : ConsumerTestBase
     }
 
     [Theory]
+    [InlineData(16, "Commit")]
+    [InlineData(17, "Acknowledge")]
+    public async Task Only_many_running_handlers_share_their_acknowledgements(int running, string firstCall)
+    {
+        await using var host = await StartAsync();
+        var events = Enumerable.Range(1, running).Select(i => NewEvent.For($"{i}", new ParcelWeighed()));
+        await host.Cluster.Topics.PublishAsync("t", [.. events]);
+        var requests = new RecordedRequests(host);
+        using var client = requests.NewClient();
+        using var worker = await JoinAsync<Held>(client, options => options.Concurrency = 100);
+        await Eventually.HoldsAsync("all handlers run", () => Handled.Count == running);
+        var gates = Handled.Cast<TaskCompletionSource>().ToList();
+
+        gates[0].SetResult();
+
+        await Eventually.HoldsAsync($"the event is settled by {firstCall}", () => requests.Names.Contains(firstCall));
+        Assert.Equal(firstCall, Assert.Single(requests.Names, name => name is "Commit" or "Acknowledge"));
+        gates[1..].ForEach(gate => gate.SetResult());
+        await DrainedAsync(host.Cluster);
+        await worker.StopAsync();
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_lost_response_costs_the_next_event_no_attempt(bool writes)
@@ -89,6 +112,17 @@ public sealed class NextEventTests : ConsumerTestBase
     private sealed record ParcelPacked(bool Writes) : IParcelEvent;
 
     private sealed record ParcelWeighed : IParcelEvent;
+
+    /// <summary>Records a gate, and returns when the test opens it.</summary>
+    private sealed class Held(ConcurrentQueue<object> handled) : ITopicHandler<ParcelWeighed>
+    {
+        public Task HandleAsync(TopicEvent<ParcelWeighed> received, CancellationToken cancellationToken)
+        {
+            var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            handled.Enqueue(gate);
+            return gate.Task.WaitAsync(cancellationToken);
+        }
+    }
 
     /// <summary>Records the key, the delivery, and the key of the last commit that it sees.</summary>
     private sealed class Shipping(IActorCluster cluster, ConcurrentQueue<object> handled) : ITopicHandler<ParcelPacked>
