@@ -13,7 +13,11 @@ internal sealed class LeaseRenewals(IReplica replica, TimeProvider time)
     /// <summary>While several leases are renewed in the background, their entries are this far apart.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>After an entry with several renewals, even urgent ones gather so long. Each entry costs all members a flush.</summary>
+    private static readonly TimeSpan BusyGathering = TimeSpan.FromMilliseconds(2);
+
     private const int MaxRenewalsAtOnce = 4096;
+    private const int BusyRenewals = 3;
 
     private readonly Queue<Renewal> _waiting = [];
     private TaskCompletionSource _urgentArrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -60,6 +64,11 @@ internal sealed class LeaseRenewals(IReplica replica, TimeProvider time)
 
             var renewed = answer.Results[0].Leases.Leases.ToDictionary(lease => lease.Id, lease => lease.TtlSeconds);
             Array.ForEach(batch, renewal => renewal.Ttl.SetResult(renewed.GetValueOrDefault(renewal.Id)));
+            if (batch.Length is >= BusyRenewals and < MaxRenewalsAtOnce)
+            {
+                await Task.Delay(BusyGathering, time);
+            }
+
             if (batch.Length is > 1 and < MaxRenewalsAtOnce)
             {
                 await _urgentArrived.Task.WaitAsync(Gathering, time)

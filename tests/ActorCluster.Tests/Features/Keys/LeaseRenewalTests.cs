@@ -45,6 +45,24 @@ public sealed class LeaseRenewalTests : PatientTestKit
     }
 
     [Fact]
+    public async Task Urgent_renewals_gather_for_a_moment_after_an_entry_with_several()
+    {
+        var renewals = new LeaseRenewals(_log, _time);
+        List<Task<long>> results = [.. Enumerable.Range(1, 4).Select(id => renewals.RenewAsync(id, isUrgent: true))];
+        await _log.CommitAsync(1);
+        await _log.WhenProposedAsync();
+        results.Add(renewals.RenewAsync(5, isUrgent: true));
+        await _log.CommitAsync(2, 3, 4);
+        var fire = await _time.FirstTimer.Task.WaitAsync(LocalCluster.Patience);
+
+        results.Add(renewals.RenewAsync(6, isUrgent: true));
+        fire();
+
+        await _log.CommitAsync(5, 6);
+        Assert.All(await Task.WhenAll(results), ttl => Assert.Equal(TtlSeconds, ttl));
+    }
+
+    [Fact]
     public void A_renewal_is_urgent_if_it_is_the_first_or_directly_follows_a_response()
     {
         var urgency = new RenewalUrgency(_time);
@@ -113,6 +131,8 @@ public sealed class LeaseRenewalTests : PatientTestKit
             Channel.CreateUnbounded<(LeaseIds, TaskCompletionSource<Answer>)>();
 
         public NodeId Name => new("n1");
+
+        public Task WhenProposedAsync() => _proposed.Reader.WaitToReadAsync().AsTask().WaitAsync(LocalCluster.Patience);
 
         public async Task CommitAsync(params long[] expected)
         {
