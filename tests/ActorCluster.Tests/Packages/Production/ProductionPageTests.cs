@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
+using System.Reflection.PortableExecutable;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -167,6 +168,8 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         Edit("Program.cs", "var app = builder.Build();", $"{Take("AddOpenTelemetry")}var app = builder.Build();");
         Edit("Program.cs", "using ActorCluster.Hosting;", "using ActorCluster.Hosting;\nusing OpenTelemetry.Trace;");
         await Own.RunAsync(Take("migrations add Initial"));
+        Assert.True(IsPrecompiled("ActorCluster.dll"));
+        Assert.False(IsPrecompiled("Akka.Streams.dll"));
         await Own.RunAsync(Take("/dev/urandom"));
         File.Copy($"{_roots}/db-ca.pem", Own.PlaceOf("/etc/shop/db-ca.pem"));
         foreach (var machine in _machines.Values.Where(each => each != Own))
@@ -175,6 +178,12 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         }
 
         await Own.RunAsync(Take("psql"));
+    }
+
+    private bool IsPrecompiled(string assembly)
+    {
+        using var image = new PEReader(File.OpenRead(Own.PlaceOf($"/opt/shop/1/{assembly}")));
+        return image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
     }
 
     private async Task MoveOrdersAsync()
