@@ -69,7 +69,8 @@ internal sealed class Comparison<T>(Plan plan, IReadOnlyList<Contender<T>> conte
             var turns = contenders.Select(_ => new List<Turn>()).ToList();
             for (var round = 0; round < plan.Rounds; round++)
             {
-                foreach (var (column, contender) in contenders.Index())
+                // A turn pays for what the one before it has left to do, so every second round goes backward.
+                foreach (var (column, contender) in round % 2 == 0 ? contenders.Index() : contenders.Index().Reverse())
                 {
                     turns[column].Add(await TakeTurnAsync(contender, load));
                 }
