@@ -1,12 +1,12 @@
 # Build from the repository's root: docker build -f hocon/docker/Dockerfile -t actorcluster:local .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY Directory.*.props Directory.Build.targets .editorconfig ./
 COPY hocon/reference.conf hocon/
 COPY src/ src/
 RUN dotnet publish src/ActorCluster.Server -c Release -o /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /app /app
 COPY hocon/docker/node.conf /etc/actorcluster/node.conf
 

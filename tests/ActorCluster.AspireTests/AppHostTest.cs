@@ -19,7 +19,7 @@ public abstract class AppHostTest(ITestOutputHelper output) : IDisposable, ILogg
         Projects.ActorCluster_AppHost.ProjectPath,
         "../../ActorCluster.Server/bin",
         typeof(AppHostTest).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration,
-        "net10.0/ActorCluster.Server.dll"));
+        "net11.0/ActorCluster.Server.dll"));
 
     protected string Folder { get; } = Directory.CreateTempSubdirectory("actorcluster aspire é#").FullName;
 

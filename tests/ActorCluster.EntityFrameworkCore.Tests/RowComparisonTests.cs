@@ -27,7 +27,8 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
         Assert.Contains("1 rows stay as they are", await CheckAsync(app));
 
         await using var db = app.NewContext<ModelDb>();
-        await db.Database.ExecuteSqlRawAsync(string.Concat("UPDATE \"Account\" SET ", assignment));
+        var update = $"UPDATE \"Account\" SET {assignment}";
+        await db.Database.ExecuteSqlRawAsync(update);
         Assert.Contains($"1 of 1 rows would change (a: {change}", await CheckAsync(app));
     }
 
@@ -85,7 +86,8 @@ public sealed class RowComparisonTests(SharedNode node) : DatabaseTest(node)
         {
             await using var db = app.NewContext<ModelDb>();
             var value = pairs.Aggregate("\"Tags\"", (inner, pair) => $"replace({inner}, {pair})");
-            await db.Database.ExecuteSqlRawAsync(string.Concat("UPDATE \"Article\" SET \"Tags\" = ", value));
+            var update = $"UPDATE \"Article\" SET \"Tags\" = {value}";
+            await db.Database.ExecuteSqlRawAsync(update);
         }
     }
 

@@ -12,7 +12,13 @@ internal static class HostValidation
     /// <summary>Runs the validators of <c>ValidateOnStart</c>.</summary>
     /// <exception cref="OptionsValidationException">One fails.</exception>
     /// <exception cref="AggregateException">Several fail.</exception>
-    public static void ValidateOptions(IServiceProvider services) => services.GetService<IStartupValidator>()?.Validate();
+    public static async Task ValidateOptionsAsync(IServiceProvider services)
+    {
+        foreach (var validator in services.GetServices<IAsyncStartupValidator>())
+        {
+            await validator.ValidateAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <exception cref="InvalidOperationException">The order of the host's stop, an event or a handler has a mistake.</exception>
     public static async Task ValidateRegistrationsAsync(IServiceProvider services)

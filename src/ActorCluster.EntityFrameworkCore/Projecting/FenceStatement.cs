@@ -27,7 +27,7 @@ internal sealed class FenceStatement
 
     private FenceStatement(IEntityType entity, ISqlGenerationHelper sql)
     {
-        var columns = Array.ConvertAll(Properties, name => ColumnMappings.Of(entity.GetProperty(name)).First());
+        var columns = Array.ConvertAll(Properties, name => entity.GetProperty(name).GetTableColumnMappings().First());
         var terms = columns.Select((each, index) =>
             $"{sql.DelimitIdentifier(each.Column.Name)} = {sql.GenerateParameterNamePlaceholder($"p{index}")}").ToList();
         var table = sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema());

@@ -79,10 +79,10 @@ internal static class OwnTables
     {
         var type = db.TypeOf<T>();
         var values = type.GetProperties().Where(column => column.PropertyInfo is not null)
-            .ToDictionary(column => column.Name, column => column.PropertyInfo!.GetValue(row));
+            .ToDictionary(column => column, column => column.PropertyInfo!.GetValue(row));
         foreach (var column in db.AddedColumnsOf<T>().Where(column => !column.IsNullable && column.ClrType == typeof(string)))
         {
-            values[column.Name] = "";
+            values[column] = "";
         }
 
         var updates = db.GetService<IUpdateAdapterFactory>().CreateStandalone();

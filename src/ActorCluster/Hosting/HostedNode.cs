@@ -159,11 +159,26 @@ internal sealed class HostedNode : IAsyncDisposable
         }
     }
 
+    /// <summary>The caller blocks its thread, so no continuation may wait for that thread's context.</summary>
+    private static T StartWithoutContext<T>(Func<T> start) where T : Task
+    {
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            return start();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
     private void ValidateOptions()
     {
         try
         {
-            HostValidation.ValidateOptions(_services);
+            StartWithoutContext(() => HostValidation.ValidateOptionsAsync(_services)).GetAwaiter().GetResult();
         }
         catch
         {
@@ -174,12 +189,10 @@ internal sealed class HostedNode : IAsyncDisposable
 
     private Action<IReadOnlyDictionary<string, string>>? ValidateWork()
     {
-        var context = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(null);
         _isValidating.Value = true;
         try
         {
-            return HostValidation.ValidateWorkAsync(_services).GetAwaiter().GetResult();
+            return StartWithoutContext(() => HostValidation.ValidateWorkAsync(_services)).GetAwaiter().GetResult();
         }
         catch (NodeNeededException needed)
         {
@@ -189,7 +202,6 @@ internal sealed class HostedNode : IAsyncDisposable
         finally
         {
             _isValidating.Value = false;
-            SynchronizationContext.SetSynchronizationContext(context);
         }
     }
 

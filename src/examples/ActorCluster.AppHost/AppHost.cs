@@ -11,6 +11,6 @@ builder.AddProject<Projects.ActorCluster_Greeter>("greeter")
 
 // Runs the nodes that this repository builds. An AppHost that uses the package does not need these two lines.
 var configuration = typeof(Program).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-cluster.WithProgram($"../../ActorCluster.Server/bin/{configuration}/net10.0/ActorCluster.Server.dll");
+cluster.WithProgram($"../../ActorCluster.Server/bin/{configuration}/net11.0/ActorCluster.Server.dll");
 
 builder.Build().Run();

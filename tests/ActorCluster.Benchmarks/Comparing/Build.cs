@@ -9,7 +9,7 @@ namespace ActorCluster.Benchmarks.Comparing;
 internal sealed record Build(string Name, string Node, string Shop)
 {
     private const string NodeKey = "ActorCluster.Server.Program";
-    private const string Output = "bin/Release/net10.0";
+    private const string Output = "bin/Release/net11.0";
 
     public static Build Current { get; } =
         new("ActorCluster", (string)AppContext.GetData(NodeKey)!, (string)AppContext.GetData("ActorCluster.TemplateShop.Program")!);

@@ -24,7 +24,7 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
     /// <summary>The folder with the release's own packages, which all tests share.</summary>
     private string Feed => Path.Combine(packed.Folder, "released");
 
-    /// <summary>The programs are as released, until <see cref="TakeChangelogSteps"/>.</summary>
+    /// <summary>The programs run on today's .NET, and are otherwise as released until <see cref="TakeChangelogSteps"/>.</summary>
     public static async Task<LastRelease> ExtractAsync(PackedClone packed)
     {
         var root = await ExtractFilesAsync(packed);
@@ -32,13 +32,15 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         // An example must fail to build if it still refers to a library of its own release.
         Directory.GetDirectories(Path.Combine(root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"))
             .ToList().ForEach(File.Delete);
+        ReleasedProjects.Retarget(root);
         await packed.PackOnceAsync();
         return new(packed, root);
     }
 
-    /// <summary>Makes the changelog's one edit in the programs and pages of a folder.</summary>
+    /// <summary>Makes the changelog's edits in the programs and pages of a folder.</summary>
     public static void TakeChangelogSteps(string folder)
     {
+        ReleasedProjects.UpdatePackages(folder);
         var files = Directory.GetFiles(folder, "*.*", SearchOption.AllDirectories).Where(file => Path.GetExtension(file) is ".cs" or ".md");
         foreach (var file in files)
         {
@@ -101,7 +103,7 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         var folder = Path.Combine(examples, $"ActorCluster.{name}");
         string[] build = ["build", "-v", "quiet", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false"];
         await PackedClone.CompileAsync(folder, [.. build, .. packages ?? TodaysPackages]);
-        return Path.Combine(folder, "bin", "Debug", "net10.0", $"ActorCluster.{name}.dll");
+        return Path.Combine(folder, "bin", "Debug", "net11.0", $"ActorCluster.{name}.dll");
     }
 
     /// <summary>Builds one project with the packages that the manual uses. A project for each page would take minutes longer.</summary>
@@ -120,7 +122,7 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         var references = built["Items"]!["ReferencePath"]!.AsArray().Select(each => $"{each!["Identity"]}");
 
         // A member may have become obsolete since the release.
-        return new(Path.Combine(folder, "bin", "Debug", "net10.0", "Manual"), references) { FailsAt = DiagnosticSeverity.Error };
+        return new(Path.Combine(folder, "bin", "Debug", "net11.0", "Manual"), references) { FailsAt = DiagnosticSeverity.Error };
     }
 
     /// <summary>Makes a project of the subscription example and its test, and returns its folder.</summary>
@@ -150,6 +152,7 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         await PackedClone.RunAsync(Repository.Root, PackedClone.Git, "archive", "--output", $"{root}.zip", Commit);
         await ZipFile.ExtractToDirectoryAsync($"{root}.zip", root);
         Assert.Equal(Version, XDocument.Load(Path.Combine(root, "Directory.Build.props")).Descendants("Version").Single().Value);
+        ReleasedProjects.AllowTodaysSdk(root);
         return root;
     }
 

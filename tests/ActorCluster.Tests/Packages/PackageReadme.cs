@@ -65,7 +65,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         var url = $"http://{FreeAddresses(1)[0]}";
         await using var service = await BackgroundProgram.StartAsync(
             "Application started", Path.Combine(folder, "Service"), "dotnet",
-            ["bin/Debug/net10.0/Service.dll", "--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
+            ["bin/Debug/net11.0/Service.dll", "--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var response = await http.PostAsJsonAsync($"{url}/orders/1", new { item = "tea", total = 5 });
         response.EnsureSuccessStatusCode();
@@ -177,7 +177,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         var name = $"Uses{Package.Replace(".", "")}";
         var folder = packed.WriteProject(name, WebSdk, program, [packed.ReferenceTo(Package), .. OtherReferences(packed)]);
         await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
-        return await PackedClone.RunAsync(folder, "dotnet", [$"bin/Debug/net10.0/{name}.dll", .. arguments]);
+        return await PackedClone.RunAsync(folder, "dotnet", [$"bin/Debug/net11.0/{name}.dll", .. arguments]);
     }
 
     private string[] OtherReferences(PackedClone packed)
@@ -213,7 +213,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
                 "AppHost", sdk, appHost.Code, packed.ReferenceTo(Package), """<ProjectReference Include="../Api/Api.csproj" />""");
             await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
             await using var running = await BackgroundProgram.StartAsync(
-                "Distributed application started", folder, "dotnet", "bin/Debug/net10.0/AppHost.dll",
+                "Distributed application started", folder, "dotnet", "bin/Debug/net11.0/AppHost.dll",
                 $"--ASPNETCORE_URLS=http://{at[1]}", $"--ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://{at[2]}",
                 "--ASPIRE_ALLOW_UNSECURED_TRANSPORT=true");
 

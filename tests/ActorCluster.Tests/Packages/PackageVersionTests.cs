@@ -54,7 +54,7 @@ public sealed class PackageVersionTests(PackedClone packed)
         await PackedClone.CompileAsync(app, "build", "-v", "quiet");
 
         var commit = (await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "rev-parse", "HEAD")).Trim();
-        Assert.Contains($"+{commit}", await File.ReadAllTextAsync(Path.Combine(app, "bin/Debug/net10.0/plain.runtimeconfig.json")));
+        Assert.Contains($"+{commit}", await File.ReadAllTextAsync(Path.Combine(app, "bin/Debug/net11.0/plain.runtimeconfig.json")));
         var libraries = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(app, "obj/project.assets.json")))!["libraries"]!.AsObject();
         var telemetry = libraries.Select(each => each.Key.Split('/')).Single(parts => parts[0] == "OpenTelemetry.Api");
         Assert.True(Version.Parse(telemetry[1]) >= new Version(1, 15, 3), $"applications get OpenTelemetry.Api {telemetry[1]}");

@@ -54,7 +54,7 @@ public sealed class PackagesSpec(PackedClone packed)
 
         string[] at = [.. LocalCluster.FreePorts(3).Select(port => $"127.0.0.1:{port}")];
         var settings = $$"""actorcluster.members.app { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }""";
-        using var application = PackedClone.Start(app, "dotnet", "bin/Debug/net10.0/app.dll", at[0], settings);
+        using var application = PackedClone.Start(app, "dotnet", "bin/Debug/net11.0/app.dll", at[0], settings);
         try
         {
             while (await application.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line && line != "written")
@@ -77,7 +77,7 @@ public sealed class PackagesSpec(PackedClone packed)
         await packed.PackOnceAsync();
         var folder = Path.Combine(packed.Folder, "windows");
         await ZipFile.ExtractToDirectoryAsync(Path.Combine(packed.Packages, $"ActorCluster.Tool.any.{packed.Version}.nupkg"), folder);
-        await using var node = new WineNode(Path.Combine(folder, "tools/net10.0/any/ActorCluster.Server.dll"));
+        await using var node = new WineNode(Path.Combine(folder, "tools/net11.0/any/ActorCluster.Server.dll"));
 
         await node.StartAsync();
         Assert.Equal("OK\r\n", await node.RunAsync("kv", "put", "greeting", "hello"));
@@ -119,7 +119,7 @@ public sealed class PackagesSpec(PackedClone packed)
             """, packed.ReferenceTo(package), other);
         await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
 
-        var output = await PackedClone.RunAsync(app, "dotnet", [$"bin/Debug/net10.0/{name}.dll", .. Docs.ShownProgram.OneNodeOnFreePorts]);
+        var output = await PackedClone.RunAsync(app, "dotnet", [$"bin/Debug/net11.0/{name}.dll", .. Docs.ShownProgram.OneNodeOnFreePorts]);
 
         Assert.Contains($"Zip is from {ownerOfZip}.dll", output, StringComparison.Ordinal);
     }
@@ -155,12 +155,11 @@ public sealed class PackagesSpec(PackedClone packed)
         await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "remote", "set-url", "origin", "git@github.com:example/actorcluster.git");
         await packed.PackAsync("src/ActorCluster.Client", hosted);
         var commit = (await PackedClone.RunAsync(packed.Clone, PackedClone.Git, "rev-parse", "HEAD")).Trim();
-        var frameworks = PackageSymbols.In(hosted);
-        Assert.Equal(["net10.0", "net8.0"], frameworks.Select(client => client.File.Split('/')[^2]).Order());
+        var client = Assert.Single(PackageSymbols.In(hosted));
         var link = $$$"""{"documents":{"/_/*":"https://raw.githubusercontent.com/example/actorcluster/{{{commit}}}/*"}}""";
-        Assert.All(frameworks, client => Assert.Equal(link, client.Link));
+        Assert.Equal(link, client.Link);
 
         // Only generated sources are embedded.
-        Assert.All(frameworks.SelectMany(client => client.Embedded), source => Assert.Contains("/obj/", source, StringComparison.Ordinal));
+        Assert.All(client.Embedded, source => Assert.Contains("/obj/", source, StringComparison.Ordinal));
     }
 }

@@ -137,7 +137,7 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
     {
         await PackedClone.CompileAsync(_folder, ["build", "--nologo", "-v", "quiet", .. packages]);
         return await BackgroundProgram.StartAsync(
-            "Application started", _folder, "dotnet", "bin/Debug/net10.0/Service.dll", "--urls", $"http://{_addresses[0]}",
+            "Application started", _folder, "dotnet", "bin/Debug/net11.0/Service.dll", "--urls", $"http://{_addresses[0]}",
             $"--ActorCluster:Members:n1:Client={_addresses[1]}", $"--ActorCluster:Members:n1:Http={_addresses[2]}",
             $"--ActorCluster:Members:n1:Remoting={_addresses[3]}");
     }

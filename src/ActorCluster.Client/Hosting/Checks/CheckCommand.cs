@@ -144,7 +144,7 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
     {
         try
         {
-            HostValidation.ValidateOptions(services);
+            await HostValidation.ValidateOptionsAsync(services).ConfigureAwait(false);
             await HostValidation.ValidateRegistrationsAsync(services).ConfigureAwait(false);
             return CheckedPart.AllOf(services);
         }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.ObjectModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -63,8 +64,8 @@ internal static class CollectionComparers
     {
         for (var type = collection.GetType(); type is not null; type = type.BaseType)
         {
-            // .NET 8 has no ReadOnlySet, so the classes are found by name.
-            if (type is { Namespace: "System.Collections.ObjectModel", Name: "ReadOnlyDictionary`2" or "ReadOnlySet`1" })
+            var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+            if (definition == typeof(ReadOnlyDictionary<,>) || definition == typeof(ReadOnlySet<>))
             {
                 var name = collection is IDictionary ? "Dictionary" : "Set";
 #pragma warning disable RS0030 // These protected properties are documented API, and no public member gives the comparer.

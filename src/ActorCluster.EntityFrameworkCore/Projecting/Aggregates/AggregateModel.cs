@@ -80,7 +80,7 @@ internal static class AggregateModel
 
         foreach (var column in IndexedIn(entity.Metadata))
         {
-            // HasIndex finds the index. The members that take or return its properties differ between EF Core 10 and 11.
+            // HasIndex finds the index.
             entity.Metadata.RemoveIndex(entity.HasIndex(column.Name).Metadata);
             entity.HasIndex(spaceColumn, column.Name);
         }

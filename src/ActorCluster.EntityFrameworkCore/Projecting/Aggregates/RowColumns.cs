@@ -135,7 +135,7 @@ internal static class RowColumns
     }
 
     private static RowColumn? ColumnOf(IProperty property, string path, Func<StreamRow, object?>? read) =>
-        read is not null && ColumnMappings.Of(property).ToList() is [var mapping]
+        read is not null && property.GetTableColumnMappings().ToList() is [var mapping]
             ? new(mapping.Column.Name, path, mapping.TypeMapping, read)
             : null;
 

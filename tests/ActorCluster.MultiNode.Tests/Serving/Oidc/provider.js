@@ -44,7 +44,6 @@ async function interact(provider, request, response) {
   await provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
 }
 
-// Exporting a new key object can deadlock Node.js 20, so the generator encodes the key itself.
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048, privateKeyEncoding: { format: 'jwk' } });
 
 // Only require() searches NODE_PATH.

@@ -151,7 +151,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         var member = $"--ActorCluster:Members:{HostSettings.Complete(Config.Empty, node: null).Name.Name}";
         var url = $"http://{_network}8:5001";
         var service = await Own.StartAsync(
-            $"dotnet build Service\ncd Service && dotnet bin/Debug/net10.0/Service.dll --urls {url} --environment Development "
+            $"dotnet build Service\ncd Service && dotnet bin/Debug/net11.0/Service.dll --urls {url} --environment Development "
             + $"{member}:Client=10.0.0.8:2379 {member}:Http=10.0.0.8:8081 {member}:Remoting=10.0.0.8:4053");
         await WaitForAsync($"{url}/health");
         await Task.WhenAll(Enumerable.Range(0, 120).Select(_ => customers.OrderAsync(url)));

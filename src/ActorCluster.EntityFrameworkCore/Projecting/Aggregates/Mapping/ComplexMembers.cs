@@ -117,7 +117,7 @@ internal static class ComplexMembers
         return true;
     }
 
-    /// <summary>EF Core 10 cannot read an object that is nested in such a struct.</summary>
+    /// <summary>EF Core cannot read an object that is nested in such a struct.</summary>
     private static bool IsStructInDocument(IMutableTypeBase type) => type.ClrType.IsValueType && type.IsMappedToJson();
 
     private static bool IsColumn(Type type) => IsScalar(type) || IdColumns.Include(type);
@@ -126,7 +126,7 @@ internal static class ComplexMembers
     private static bool IsFlatStruct(Type type) => type.IsValueType && Plain(type) == type && !TypeFields.IsOfFramework(type)
         && Of(type).TrueForAll(field => IsColumn(field.FieldType) || IsFlatStruct(field.FieldType));
 
-    /// <summary>EF Core 10 maps only a mutable list of classes, and none inside an object that has columns.</summary>
+    /// <summary>EF Core maps only a mutable list of classes, and none inside an object that has columns.</summary>
     private static Type? ItemOf(Type type, IMutableTypeBase owner) =>
         !type.IsArray && ElementOf(type) is { IsValueType: false } item && type.IsAssignableTo(typeof(IList<>).MakeGenericType(item))
         && (owner is IMutableEntityType || owner.IsMappedToJson())

@@ -49,7 +49,7 @@ internal sealed class IdColumns(ISqlExpressionFactory sql, IRelationalTypeMappin
         var wrap = Expression.Lambda(Expression.Call(typeof(IdColumn), nameof(IdColumn.Read), [id.Type, value.Type], value), value);
         var converter = typeof(ValueConverter<,>).MakeGenericType(id.Type, value.Type);
 
-        // EF Core 11 has two constructors that would take a null as their third argument.
+        // EF Core has two constructors that would take a null as their third argument.
         var constructor = converter.GetConstructor([unwrap.GetType(), wrap.GetType(), typeof(ConverterMappingHints)])!;
         return (ValueConverter)constructor.Invoke([unwrap, wrap, null]);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -28,18 +27,6 @@ internal sealed class RowConstruction(IConstructorBindingFactory inner) : IConst
     public void GetBindings(
         IReadOnlyComplexType complexType, out InstantiationBinding constructorBinding, out InstantiationBinding? serviceOnlyBinding) =>
         Bind(complexType, inner.GetBindings, out constructorBinding, out serviceOnlyBinding);
-
-    [Obsolete("Use GetBindings")]
-    public bool TryBindConstructor(
-        IConventionEntityType entityType, ConstructorInfo constructor, [NotNullWhen(true)] out InstantiationBinding? binding,
-        [NotNullWhen(false)] out IEnumerable<ParameterInfo>? unboundParameters) =>
-        inner.TryBindConstructor(entityType, constructor, out binding, out unboundParameters);
-
-    [Obsolete("Use GetBindings")]
-    public bool TryBindConstructor(
-        IMutableEntityType entityType, ConstructorInfo constructor, [NotNullWhen(true)] out InstantiationBinding? binding,
-        [NotNullWhen(false)] out IEnumerable<ParameterInfo>? unboundParameters) =>
-        inner.TryBindConstructor(entityType, constructor, out binding, out unboundParameters);
 
     private static void Bind<T>(T type, Binder<T> byConstructor, out InstantiationBinding binding, out InstantiationBinding? serviceOnly)
         where T : IReadOnlyTypeBase

@@ -5,7 +5,7 @@ using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying.Exp
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
-/// <summary>Refuses the calls that a provider of EF Core 10 is known to translate wrongly.</summary>
+/// <summary>Refuses the calls that a provider of EF Core is known to translate wrongly.</summary>
 internal static class ProviderFaults
 {
     /// <param name="types">The entities and complex types of aggregates' tables.</param>

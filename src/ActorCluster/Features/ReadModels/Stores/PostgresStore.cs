@@ -53,7 +53,6 @@ internal sealed class PostgresStore : IModelStore
                 Pooling = pooled > 0,
                 MinPoolSize = 0,
                 MaxPoolSize = Math.Max(1, pooled),
-                Multiplexing = false,
                 Enlist = false,
                 NoResetOnClose = true,
                 MaxAutoPrepare = pooled > 0 ? 0 : 100,
