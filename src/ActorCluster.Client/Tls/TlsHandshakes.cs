@@ -76,6 +76,10 @@ internal sealed class TlsHandshakes
         };
     }
 
+    /// <summary>A client's stream wraps the refusal of a certificate in an exception that gives no reason.</summary>
+    public static string ReasonOf(Exception failure) =>
+        (failure is AuthenticationException { InnerException: AuthenticationException refusal } ? refusal : failure).Message;
+
     public static X509ChainPolicy PolicyOf(PemContent content)
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };

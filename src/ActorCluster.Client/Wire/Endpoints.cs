@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Authentication;
+using ActorCluster.Client.Tls;
 
 namespace ActorCluster.Client.Wire;
 
@@ -54,7 +55,7 @@ internal static class Endpoints
             return "no connection was made in time: its machine is down or cut off, or the node stands still";
         }
 
-        var cause = failure.InnerException?.Message ?? failure.Message;
+        var cause = TlsHandshakes.ReasonOf(failure.InnerException ?? failure);
         var error = (failure as HttpRequestException)?.HttpRequestError;
         if (error == HttpRequestError.SecureConnectionError || failure.InnerException is AuthenticationException)
         {

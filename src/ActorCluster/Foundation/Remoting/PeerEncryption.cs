@@ -62,7 +62,7 @@ internal sealed class PeerEncryption(PeerTls settings, TimeSpan timeout, ILoggin
                     OperationCanceledException => $"it has not answered within {timeout.TotalSeconds} s: it is busy, frozen or cut off",
                     IOException => "it has closed the connection, as a busy or stopping node may. "
                         + $"If this goes on, read its log, and compare actorcluster.tls.peers of both nodes: {cause.Message}",
-                    _ => $"compare actorcluster.tls.peers of both nodes: {cause.Message}",
+                    _ => $"compare actorcluster.tls.peers of both nodes: {TlsHandshakes.ReasonOf(cause)}",
                 };
                 _warnings.Add(host, reason, place);
             }
