@@ -180,6 +180,10 @@ internal sealed class HostedNode : IAsyncDisposable
         {
             StartWithoutContext(() => HostValidation.ValidateOptionsAsync(_services)).GetAwaiter().GetResult();
         }
+        catch (InvalidOperationException needed) when (ScopedInstance.IsReentry(needed))
+        {
+            WarnOfEarlyTakeover(needed);
+        }
         catch
         {
             _mustValidateOptions = true;
@@ -194,9 +198,9 @@ internal sealed class HostedNode : IAsyncDisposable
         {
             return StartWithoutContext(() => HostValidation.ValidateWorkAsync(_services)).GetAwaiter().GetResult();
         }
-        catch (NodeNeededException needed)
+        catch (Exception needed) when (needed is NodeNeededException || ScopedInstance.IsReentry(needed))
         {
-            _services.GetService<ILogger<HostedNode>>()?.LogWarning(needed, "The node takes over before its host is fully validated");
+            WarnOfEarlyTakeover(needed);
             return null;
         }
         finally
@@ -204,6 +208,9 @@ internal sealed class HostedNode : IAsyncDisposable
             _isValidating.Value = false;
         }
     }
+
+    private void WarnOfEarlyTakeover(Exception cause) =>
+        _services.GetService<ILogger<HostedNode>>()?.LogWarning(cause, "The node takes over before its host is fully validated");
 
     private sealed class NodeNeededException() : Exception("a service needs the node while the host is validated for its takeover");
 }

@@ -51,6 +51,7 @@ public sealed class SuccessorTests : IDisposable
         var old = await StartProductionAsync();
         var invalid = Good.And(services => services.AddOptions<MailOptions>().Validate(_ => false, "no server").ValidateOnStart());
         var needy = Good.And(services => services.AddWorkflows(tasks => tasks.AddActivity<Notify>()));
+        var cyclic = Good.And(services => services.AddSingleton<Relay>().AddWorkflows(tasks => tasks.AddActivity<Relay>()));
         var shifted = Build.Of<Inserted.OrderPlaced>();
 
         // A hosted service that takes the node makes it start before the host validates anything.
@@ -58,8 +59,10 @@ public sealed class SuccessorTests : IDisposable
         {
             await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(invalid, takesNode));
             var lack = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(needy, takesNode));
+            var cycle = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(cyclic, takesNode));
             var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(shifted, takesNode));
             Assert.Contains("HttpClient", lack.Message);
+            Assert.Contains("circular", cycle.Message);
             Assert.Contains("2 was Canceled, is Shipped", refusal.Message);
         }
 
@@ -73,6 +76,18 @@ public sealed class SuccessorTests : IDisposable
         Assert.DoesNotContain(WarningsOf(next), warning => warning.Contains(Loss));
 
         static void AddNodeActivity(IServiceCollection services) => services.AddWorkflows(tasks => tasks.AddActivity<Inspect>());
+    }
+
+    [Fact]
+    public async Task A_successor_takes_over_although_a_validator_needs_the_node_that_is_being_resolved()
+    {
+        var old = await StartProductionAsync();
+        await Builds.ClusterOf(old).Keys.PutAsync("last", "1");
+        var build = Good.And(services => services.AddOptions<MailOptions>().Validate<ClusterNode>((_, _) => true).ValidateOnStart());
+
+        var next = await StartAsync(build, takesNode: true);
+
+        Assert.NotNull(await Builds.ClusterOf(next).Keys.GetAsync("last"));
     }
 
     [Fact]
@@ -157,6 +172,11 @@ public sealed class SuccessorTests : IDisposable
     private sealed class Notify(HttpClient http) : TaskActivity<string, string>
     {
         public override Task<string> RunAsync(TaskActivityContext context, string input) => Task.FromResult($"{http.BaseAddress}");
+    }
+
+    private sealed class Relay(Relay next) : TaskActivity<string, string>
+    {
+        public override Task<string> RunAsync(TaskActivityContext context, string input) => next.RunAsync(context, input);
     }
 
     private sealed class Inspect(ClusterNode node) : TaskActivity<string, string>
