@@ -104,7 +104,7 @@ public sealed class PostgresTests : DatabaseTest
         try
         {
             await members.AppendAsync("good", new Members.Paid(1));
-            await Log.WaitForAsync("transient failure. (Failed to connect");
+            await Log.WaitForAsync("has failed and will retry: Failed to connect");
         }
         finally
         {

@@ -115,7 +115,8 @@ public sealed class LoudFailureTests : ServiceDeployments
     public async Task An_activity_is_in_its_request_s_trace_with_its_sampling_decision(ActivityTraceFlags decision)
     {
         await DeployServiceAsync(tasks => tasks
-            .AddActivityFunc("charge", _ => $"{Activity.Current?.TraceId} {Activity.Current?.ActivityTraceFlags}")
+            .AddActivityFunc("charge", _ =>
+                $"{Activity.Current?.TraceId} {Activity.Current?.ActivityTraceFlags & ActivityTraceFlags.Recorded}")
             .AddOrchestratorFunc("child", context => context.CallActivityAsync<string>("charge"))
             .AddOrchestratorFunc("flow", context => context.CallSubOrchestratorAsync<string>("child")));
         using var web = new ActivitySource($"web {Guid.NewGuid()}");

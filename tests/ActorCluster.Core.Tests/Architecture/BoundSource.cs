@@ -13,7 +13,7 @@ internal sealed class BoundSource(List<ParsedFile> files)
     [
         .. from file in ParsedFile.AllIn("src")
            let path = file.Tree.FilePath
-           where !path.StartsWith("src/examples/", StringComparison.Ordinal) && !path.Contains("/Polyfills/", StringComparison.Ordinal)
+           where !path.StartsWith("src/examples/", StringComparison.Ordinal)
            select file,
     ]));
 

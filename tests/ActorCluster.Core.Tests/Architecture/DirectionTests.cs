@@ -23,7 +23,6 @@ public sealed class DirectionTests
 
     private static readonly string[][] Client =
     [
-        ["Polyfills"],
         ["Values", "Tls", "Messages"],
         ["Wire"],
         ["ReadModels"],

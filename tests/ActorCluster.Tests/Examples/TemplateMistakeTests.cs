@@ -147,7 +147,7 @@ public sealed class TemplateMistakeTests : IDisposable
         Assert.Equal($"{trace} {decision}", await bank.Trace.Task);
 
         static ActivitySamplingResult Decide(ActivityTraceFlags flags, bool isRemote) =>
-            flags == ActivityTraceFlags.Recorded ? ActivitySamplingResult.AllDataAndRecorded
+            flags.HasFlag(ActivityTraceFlags.Recorded) ? ActivitySamplingResult.AllDataAndRecorded
             : isRemote ? ActivitySamplingResult.PropagationData
             : ActivitySamplingResult.None;
     }
@@ -169,7 +169,7 @@ public sealed class TemplateMistakeTests : IDisposable
 
         public override Task<bool> ChargeAsync(string idempotencyKey, uint total, CancellationToken stop)
         {
-            Trace.TrySetResult($"{Activity.Current?.TraceId} {Activity.Current?.ActivityTraceFlags}");
+            Trace.TrySetResult($"{Activity.Current?.TraceId} {Activity.Current?.ActivityTraceFlags & ActivityTraceFlags.Recorded}");
             return base.ChargeAsync(idempotencyKey, total, stop);
         }
     }

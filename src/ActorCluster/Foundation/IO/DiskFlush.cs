@@ -4,7 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorCluster.IO;
 
 /// <summary>
-/// Flushes to disk and checks the result. On Unix, <see cref="FileStream.Flush(bool)"/> in .NET 10 ignores a failed fsync.
+/// Flushes to disk and checks the result. On Unix, <see cref="FileStream.Flush(bool)"/> ignores the error of a file system that has
+/// turned read-only, as one may after a disk's failure.
 /// </summary>
 internal static class DiskFlush
 {

@@ -215,8 +215,7 @@ public sealed class SnapshotActorSpec : FolderTestKit
     [FactNeeding("unix")]
     public void A_flush_that_the_system_refuses_is_a_failure()
     {
-        using var noFile = new Microsoft.Win32.SafeHandles.SafeFileHandle(int.MaxValue, ownsHandle: false);
-        using var stream = new FileStream(noFile, FileAccess.Write, bufferSize: 0);
+        using var stream = new StreamOfNoFile(Path.Combine(Folder, "refused"));
         Assert.Throws<IOException>(() => new DiskFolder(_path).Flush(stream));
     }
 
@@ -365,5 +364,10 @@ public sealed class SnapshotActorSpec : FolderTestKit
         Send(state);
         Assert.True(FishForMessage<SnapshotMessage.Ended>(_ => true, LocalCluster.Patience).IsWritten);
         return _member.FishForMessage<SnapshotMessage.Written>(_ => true).Info;
+    }
+
+    private sealed class StreamOfNoFile(string path) : FileStream(path, FileMode.Create)
+    {
+        public override Microsoft.Win32.SafeHandles.SafeFileHandle SafeFileHandle { get; } = new(int.MaxValue, ownsHandle: false);
     }
 }
