@@ -3,7 +3,7 @@ using System.Reflection;
 
 var builder = DistributedApplication.CreateBuilder(args);
 var cluster = builder.AddActorCluster("cluster", nodes: 3).WithDataDirectory(builder.Configuration["Data"] ?? "data");
-builder.AddProject<Projects.ActorCluster_Greeter>("greeter")
+builder.AddDotnetProject("greeter", "../ActorCluster.Greeter")
     .WithHttpEndpoint()
     .WithHttpHealthCheck("/health")
     .WithReference(cluster)

@@ -188,10 +188,13 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         }
 
         const string Provider = "Microsoft.EntityFrameworkCore.Sqlite";
-        var version = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
-            .Single(package => package.Attribute("Include")!.Value == $"{Provider}.Core").Attribute("Version")!.Value;
+        var version = CentralVersionOf($"{Provider}.Core");
         return [packed.ReferenceTo("ActorCluster"), $"""<PackageReference Include="{Provider}" Version="{version}" />"""];
     }
+
+    private static string CentralVersionOf(string name) =>
+        XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(package => package.Attribute("Include")!.Value == name).Attribute("Version")!.Value;
 
     /// <summary>Runs the README's service under each AppHost in the manual. Only NuGet supplies the nodes.</summary>
     private async Task RunAppHostsAsync(PackedClone packed)
@@ -205,12 +208,17 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
 
         var example = XDocument.Load(Path.Combine(Page.Root, "src/examples/ActorCluster.AppHost/ActorCluster.AppHost.csproj"));
         var sdk = example.Root!.Attribute("Sdk")!.Value;
+
+        // The last release's AppHosts have Aspire's own SDK, which finds a service by a reference.
+        string[] items = sdk.StartsWith("Aspire", StringComparison.Ordinal)
+            ? ["""<ProjectReference Include="../Api/Api.csproj" />"""]
+            : [.. example.Descendants("PackageReference").Select(each => each.Attribute("Include")!.Value)
+                .Select(name => $"""<PackageReference Include="{name}" Version="{CentralVersionOf(name)}" />""")];
         var appHosts = ManualPage.AllIn(Page.Root).SelectMany(page => page.Blocks).Where(block => block.Tag == "AppHost.cs").ToList();
         Assert.NotEmpty(appHosts);
         foreach (var appHost in appHosts)
         {
-            var folder = packed.WriteProject(
-                "AppHost", sdk, appHost.Code, packed.ReferenceTo(Package), """<ProjectReference Include="../Api/Api.csproj" />""");
+            var folder = packed.WriteProject("AppHost", sdk, appHost.Code, [packed.ReferenceTo(Package), .. items]);
             await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
             await using var running = await BackgroundProgram.StartAsync(
                 "Distributed application started", folder, "dotnet", "bin/Debug/net11.0/AppHost.dll",

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorCluster.Core.Tests.Architecture;
@@ -121,7 +122,11 @@ public sealed partial class PackedClone : IDisposable
     public static Process Start(string folder, string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["PATH"] = ForeignProgram.FullPath;
+
+        // An AppHost's build needs dnx, which lies beside dotnet. Some installations link only the latter into the path.
+        var dotnetRoot = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
+        start.Environment["PATH"] = $"{ForeignProgram.FullPath}{Path.PathSeparator}{dotnetRoot}";
+        start.Environment["ASPIRE_CLI_TELEMETRY_OPTOUT"] = "true";
         start.Environment.Remove("DOTNET_TC_CallCountThreshold"); // Compilers run long enough to gain by optimizing.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["ASPIRE_DASHBOARD_TELEMETRY_OPTOUT"] = start.Environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";

@@ -280,7 +280,7 @@ public sealed class ProductionPageTests(PackedClone packed, ITestOutputHelper ou
         request.Content = JsonContent.Create(new { item = "tea", total = 5 });
         request.Headers.Add("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom()}-01");
         using var response = await _http.SendAsync(request);
-        foreach (var span in new[] { "HttpRequestIn", "Payment", "Charge" })
+        foreach (var span in new[] { "POST /orders", "Payment", "Charge" })
         {
             await Eventually.HoldsAsync($"the order's trace has '{span}'", () => world.HasSpan(trace, span));
         }
