@@ -1,6 +1,4 @@
 using System.Text.Json;
-using ActorCluster.TemplateShop.Growth;
-using ActorCluster.TemplateShop.Stock;
 
 namespace ActorCluster.TemplateShop;
 
@@ -34,12 +32,4 @@ internal static class ShopProgram
             });
         }
     }
-
-    private static Task Main(string[] arguments) => arguments is [GrowthLoad.Command, var workers, .. var jobs]
-        ? GrowthLoad.RunAsync(int.Parse(workers), jobs)
-        : ServeAsync(arguments.Single(), StartAsync);
-
-    private static async Task<IShopLoad> StartAsync(ShopSettings settings) => settings.TakesOrders
-        ? new OrderLoad(await OwnShop.StartAsync(settings))
-        : new StockLoad(await OwnStockroom<StockRecord>.StartAsync(settings.Endpoints));
 }

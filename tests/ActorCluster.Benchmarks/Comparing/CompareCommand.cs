@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Reflection;
 using ActorCluster.Client;
 using ActorCluster.TestSupport;
 
@@ -91,7 +92,8 @@ internal static class CompareCommand
         if (tables.Except(["keys", "events"]).Any())
         {
             peers.Add($"Marten {Tool.VersionOf<Marten.DocumentStore>()}");
-            peers.Add($"Wolverine {Tool.VersionOf<Wolverine.Saga>()}");
+            var wolverine = Path.Combine(Path.GetDirectoryName(ShopComparisons.WolverineShop)!, "Wolverine.dll");
+            peers.Add($"Wolverine {AssemblyName.GetAssemblyName(wolverine).Version!.ToString(3)}");
             peers.Add($"PostgreSQL {await Tool.VersionOfAsync(ForeignProgram.PathOf("postgres"))}");
         }
 

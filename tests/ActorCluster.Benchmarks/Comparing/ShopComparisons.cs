@@ -33,15 +33,17 @@ internal static class ShopComparisons
         LoadOf(ShopWork.LongStreams, Row.Rate(StockShape.Long.Title)) with { NeedsWarmUp = false },
     ];
 
-    /// <summary>The peer's process.</summary>
+    /// <summary>The peer's program for orders.</summary>
+    public static string WolverineShop => (string)AppContext.GetData("ActorCluster.WolverineShop.Program")!;
+
+    /// <summary>The peer's process for commands.</summary>
     public static Command CreatePeer()
     {
         var argument = new Argument<string>("settings");
         var command = new Command(PeerCommand) { argument };
         command.Hidden = true;
-        command.SetAction((parsed, _) => ShopProgram.ServeAsync(parsed.GetValue(argument)!, async settings => settings.TakesOrders
-            ? new OrderLoad(await MartenShop.StartAsync(settings.Postgres!))
-            : new StockLoad(await MartenStockroom<StockClass>.StartAsync(settings.Postgres!))));
+        command.SetAction((parsed, _) => ShopProgram.ServeAsync(parsed.GetValue(argument)!, async settings =>
+            new StockLoad(await MartenStockroom<StockClass>.StartAsync(settings.Postgres!))));
         return command;
     }
 
@@ -96,11 +98,13 @@ internal static class ShopComparisons
         return await CompareAsync(plan, title, shops, takesOrders ? OrderLoads : CommandLoads);
     }
 
-    /// <summary>The peer's code is in this assembly, and runs with the runtime configuration of our shop.</summary>
+    /// <summary>The peer's code for commands is in this assembly, and runs with the runtime configuration of our shop.</summary>
     private static async Task<Contender<IShopLoad>> StartPeerAsync(Started started, bool takesOrders, string database)
     {
         var configuration = Path.ChangeExtension(Build.Current.Shop, "runtimeconfig.json");
-        string[] program = ["exec", "--runtimeconfig", configuration, typeof(ShopComparisons).Assembly.Location, PeerCommand];
+        string[] program = takesOrders
+            ? [WolverineShop]
+            : ["exec", "--runtimeconfig", configuration, typeof(ShopComparisons).Assembly.Location, PeerCommand];
         var shop = started.Add(await ShopProcess.StartAsync(program, new(takesOrders, Postgres: Pool.For(database))));
         return new(takesOrders ? "Marten with Wolverine" : "Marten", shop, [shop.Id], IsPeer: true);
     }

@@ -11,7 +11,7 @@ using Wolverine;
 using Wolverine.Marten;
 using Wolverine.Runtime;
 
-namespace ActorCluster.Benchmarks.Orders;
+namespace ActorCluster.WolverineShop;
 
 /// <summary>Marten with Wolverine on PostgreSQL, with their options for speed that keep every order and message durable.</summary>
 internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotices commits) : IShop
@@ -23,14 +23,14 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
 
     public CommitNotices Commits => commits;
 
-    public Bank Bank => host.Services.GetRequiredService<PeerBank>();
+    public Bank Bank => host.Services.GetRequiredService<Bank>();
 
     public static async Task<IShop> StartAsync(string postgres)
     {
         var commits = new CommitNotices();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        builder.Services.AddSingleton<PeerBank>();
+        builder.Services.AddSingleton<Bank>();
         builder.Services.AddMarten(options => Configure(options, postgres, new(commits)))
             .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
         builder.Services.AddWolverine(ExtensionDiscovery.ManualOnly, options =>

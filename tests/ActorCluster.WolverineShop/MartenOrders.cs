@@ -2,7 +2,7 @@ using JasperFx.Events;
 using Marten;
 using Marten.Events.Aggregation;
 
-namespace ActorCluster.Benchmarks.Orders;
+namespace ActorCluster.WolverineShop;
 
 // The peer's application code. Wolverine generates code that calls these types, so they are public.
 public sealed record PlaceOrder(string Id, OrderPlaced Placed);
@@ -37,12 +37,9 @@ public sealed class PaymentSaga : Wolverine.Saga
     }
 }
 
-/// <summary>Generated code cannot name the template's bank, because the tests' assemblies have a class of that name too.</summary>
-public sealed class PeerBank : Bank;
-
 public static class ChargeOrderHandler
 {
-    public static async Task<OrderCharged> Handle(ChargeOrder command, PeerBank bank) =>
+    public static async Task<OrderCharged> Handle(ChargeOrder command, Bank bank) =>
         new(command.Id, await bank.ChargeAsync(idempotencyKey: command.Id, command.Total, CancellationToken.None));
 }
 
