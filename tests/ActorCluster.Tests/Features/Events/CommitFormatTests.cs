@@ -128,9 +128,22 @@ public sealed class CommitFormatTests : IAsyncLifetime
     private Task AgreeAsync() => _node.Client.Calls.SendAsync(
         new(HttpMethod.Put, FormatStatus.Path, WireJson.Lenient(new FormatRequest("shop", LogFormat.Known))), Repetition.Read, default);
 
+    /// <summary>Null while the member is suspended.</summary>
+    private static async Task<Core.Raft.Log.EntryPage?> TryReadLogAsync(Replica replica)
+    {
+        try
+        {
+            return await replica.Log.Committed.ReadAsync(new(0), default);
+        }
+        catch (IOException suspended) when (suspended.Message.Contains("has not reached entry 0", StringComparison.Ordinal))
+        {
+            return null;
+        }
+    }
+
     private async Task<List<int>> KindsAsync(string space) =>
     [
-        .. from entry in (await InReplicaAsync(space, async replica => await replica.Log.Committed.ReadAsync(new(0), default)))!.Entries
+        .. from entry in (await Eventually.GetAsync("the log can be read", () => InReplicaAsync(space, TryReadLogAsync))).Entries
            where entry.Kind == Core.Raft.EntryKind.Command
            from operation in Admitted.Of(entry.Payload).Operations
            select operation.Kind.Number,
