@@ -16,7 +16,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Formats;
 
-/// <summary>The data folders and backups that 0.6.0 to 0.11.0 have written: see record-platform in ActorCluster.Tests/Formats.</summary>
+/// <summary>The data folders and backups that 0.6.0 to 0.12.0 have written: see record-platform in ActorCluster.Tests/Formats.</summary>
 public sealed class EarlierPlatformTests : IDisposable
 {
     /// <summary>The first recording with blocked workflows, transactions, compressed batches and further tenants.</summary>
@@ -51,6 +51,9 @@ public sealed class EarlierPlatformTests : IDisposable
     [InlineData(13, Source.Folder)]
     [InlineData(13, Source.Backup)]
     [InlineData(13, Source.ScheduledBackup)]
+    [InlineData(14, Source.Folder)]
+    [InlineData(14, Source.Backup)]
+    [InlineData(14, Source.ScheduledBackup)]
     public Task The_data_of_all_spaces_is_there_and_its_work_goes_on(int recording, Source source) => RunAsync(recording, source, "");
 
     [Theory, Long]
@@ -60,6 +63,7 @@ public sealed class EarlierPlatformTests : IDisposable
     [InlineData(11)]
     [InlineData(12)]
     [InlineData(13)]
+    [InlineData(14)]
     public Task The_same_holds_on_Akka_Persistence_Sql(int recording) => RunAsync(recording, Source.Folder, Faults.FaultCluster.SqlJournal);
 
     public void Dispose() => Directory.Delete(_recorded, recursive: true);
