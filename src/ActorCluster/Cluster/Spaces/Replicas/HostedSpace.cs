@@ -151,12 +151,43 @@ internal sealed class HostedSpace(
         else
         {
             _failure = replica.IsServing ? null : _failure;
+            var lookedAt = replica.Applied;
             await duties.RunOnceAsync();
-            await (!IsWantedAnywhere && await Sleep.PrepareAsync(work) ? LockedAsync(FallAsleepAsync) : Task.CompletedTask);
+            if (!IsWantedAnywhere && await Sleep.PrepareAsync(work))
+            {
+                await FallAsleepAsync(lookedAt);
+            }
         }
 
         return NextRun.WhenWoken;
     }
+
+    /// <summary>
+    /// Stops the replica, unless the decision to sleep is out of date. The preparation for sleep waits for a flush, and a whole request can
+    /// pass meanwhile.
+    /// </summary>
+    /// <param name="lookedAt">The last entry that was applied before the replica looked for pending work.</param>
+    public Task FallAsleepAsync(long lookedAt) => LockedAsync(async () =>
+    {
+        // A use counts itself before it reads the field, so either this sees it, or it waits for the mutex. One that has ended has
+        // noted itself before it left the count.
+        if (Interlocked.Exchange(ref _running, null) is not { } running)
+        {
+            return;
+        }
+
+        // A later entry may have brought work, such as a timer, that the look has not seen.
+        if (IsWantedAnywhere || running.Replica.Applied != lookedAt)
+        {
+            _running = running;
+            return;
+        }
+
+        _sleptBytes = running.Replica.Bytes;
+        var stateBytes = running.Replica.StateBytes;
+        await StopAsync(running);
+        folder.MarkAsleep(stateBytes, _sleptBytes, Applied);
+    });
 
     private async Task StartAsync()
     {
@@ -174,22 +205,6 @@ internal sealed class HostedSpace(
         {
             Fail(failure);
         }
-    }
-
-    private async Task FallAsleepAsync()
-    {
-        // A use counts itself before it reads the field, so either this sees it, or it waits for the mutex.
-        var running = Interlocked.Exchange(ref _running, null);
-        if (Volatile.Read(ref _uses) > 0)
-        {
-            _running = running;
-            return;
-        }
-
-        _sleptBytes = running?.Replica.Bytes ?? _sleptBytes;
-        var stateBytes = running?.Replica.StateBytes;
-        await StopAsync(running);
-        folder.MarkAsleep(stateBytes ?? 0, _sleptBytes, Applied);
     }
 
     private async Task StopAsync(StartedReplica? running)
