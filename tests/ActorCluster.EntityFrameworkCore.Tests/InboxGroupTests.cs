@@ -38,7 +38,7 @@ public sealed class InboxGroupTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_name_that_is_no_group_still_finds_and_leaves_the_records_of_release_0_6()
+    public async Task A_name_that_is_no_group_still_finds_the_records_of_release_0_6()
     {
         var app = await StartAsync(services => services.AddInbox<ShopDb>());
         Assert.True(await HandleAsBillingAsync(app, group: "", offset: 1));
@@ -46,8 +46,7 @@ public sealed class InboxGroupTests(SharedNode node) : DatabaseTest(node)
 
         Assert.True(await HandleAsBillingAsync(app, "invoicing", offset: 2));
         Assert.True(await HandleAsBillingAsync(app, "audit", offset: 2));
-        Assert.True(await app.UseAsync(db => db.Set<ActorCluster.EntityFrameworkCore.Tables.InboxRow>()
-            .AnyAsync(row => row.Consumer == $"{Topic}/billing" && row.Offset == 2 && row.PublishedAtUnixMs == 0)));
+        Assert.False(await HandleAsBillingAsync(app, "audit", offset: 2));
     }
 
     [Fact]

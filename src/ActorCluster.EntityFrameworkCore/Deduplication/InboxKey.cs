@@ -14,13 +14,12 @@ namespace ActorCluster.EntityFrameworkCore.Deduplication;
 /// orders/billing  7       1767225600000
 /// orders/Billing  7       -4811…
 /// </code>
-/// The first form is that of release 0.6.0, so instances of both releases can share the table.
 /// </summary>
 internal sealed record InboxKey(string Consumer, long Offset, long PublishedAtUnixMs)
 {
     private long Alternative => HashOf($"{Consumer}/{PublishedAtUnixMs}");
 
-    /// <summary>A row with this time says that the plain row is only a copy, which another group has written.</summary>
+    /// <summary>With a row of this time, releases up to 0.12 say that the plain row is only a copy from another group.</summary>
     private long CopyMark => HashOf($"{Consumer}/{PublishedAtUnixMs}/copy");
 
     public async Task<InboxRecord> ReadAsync(DbContext db, CancellationToken cancellation)
@@ -37,9 +36,6 @@ internal sealed record InboxKey(string Consumer, long Offset, long PublishedAtUn
     }
 
     public InboxRow RowFor(InboxRecord found) => RowAt(found.IsKeyTaken ? Alternative : PublishedAtUnixMs);
-
-    /// <summary>Rows that release 0.6.0 takes for a record of this consumer, and this release does not.</summary>
-    public InboxRow[] CopyFor(InboxRecord found) => found.IsKeyTaken ? [] : [RowAt(PublishedAtUnixMs), RowAt(CopyMark)];
 
     /// <summary>Negative, so it is no event's offset or publish time.</summary>
     public static long HashOf(string text) =>

@@ -56,7 +56,8 @@ internal sealed class InboxTable(Func<ITopicsClient> topics, TimeProvider time, 
         }
 
         WarnOnce(received);
-        return await AliasRecords.RowsForAsync(db, received, alias, found, topics, cancellation).ConfigureAwait(false);
+        var isHandled = await AliasRecords.ContainAsync(db, received, alias, topics, cancellation).ConfigureAwait(false);
+        return isHandled ? [] : [key.RowFor(found)];
     }
 
     /// <exception cref="DbUpdateException">A concurrent delivery has taken a key.</exception>
