@@ -103,7 +103,7 @@ public sealed class CodeVersionTests(SharedNode node) : DatabaseTest(node)
 
         ReportedInstance Report(int version, string service, string user, string stage) => new(
             new(SpaceScope.Default, service), $"i{version}",
-            new(stage, "1", "0.10.0", "0.10", [], Versions: [new(table, version, Tag: version, CanWrite: true)]), user);
+            new(stage, "1", "0.10.0", [], Versions: [new(table, version, Tag: version, CanWrite: true)]), user);
     }
 
     [Theory]

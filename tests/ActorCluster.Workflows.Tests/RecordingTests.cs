@@ -32,12 +32,13 @@ public sealed class RecordingTests
     };
 
     [Theory]
-    [InlineData(BeginsWith.Defaults0, false)]
-    [InlineData(BeginsWith.Defaults10, false)]
-    [InlineData(BeginsWith.Defaults10, true)]
-    public async Task A_node_receives_what_was_recorded(BeginsWith defaults, bool copiesMessages)
+    [InlineData(BeginsWith.Defaults0, false, false)]
+    [InlineData(BeginsWith.Defaults10, false, false)]
+    [InlineData(BeginsWith.Defaults10, true, false)]
+    [InlineData(BeginsWith.Defaults10, true, true)]
+    public async Task A_node_receives_what_was_recorded(BeginsWith defaults, bool copiesMessages, bool sendsStepsAsInputs)
     {
-        var recorder = new WireRecorder();
+        var recorder = new WireRecorder { SendsStepsAsInputs = sendsStepsAsInputs };
         await using var host = await ActorClusterTestHost.StartAsync(services => (copiesMessages ? services.CopyMessages() : services)
             .AddBelowWorker(recorder)
             .AddService("shop", defaults)

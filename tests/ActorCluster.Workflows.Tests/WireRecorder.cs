@@ -1,4 +1,5 @@
-using ActorCluster.Client.Legacy.Commits;
+using System.Text;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Workflows.Worker;
@@ -17,6 +18,9 @@ namespace ActorCluster.Tests.Workflows.Package;
 internal sealed class WireRecorder : Interceptor
 {
     private readonly SortedSet<string> _lines = new(StringComparer.Ordinal);
+
+    /// <summary>Whether the node gets each commit as a worker of release 0.12 sends it before it has heard of the log format.</summary>
+    public bool SendsStepsAsInputs { get; init; }
 
     public List<string> Lines
     {
@@ -55,6 +59,11 @@ internal sealed class WireRecorder : Interceptor
                 break;
             case P.OrchestratorResponse turn:
                 turn.Actions.ToList().ForEach(action => Note(turn.InstanceId, action.Id, $"1 {TextOf(action)}"));
+                foreach (var call in turn.Actions.Select(action => action.ScheduleTask).Where(call => SendsStepsAsInputs && IsStep(call)))
+                {
+                    call.Input = InputOf(call);
+                }
+
                 break;
         }
 
@@ -63,7 +72,7 @@ internal sealed class WireRecorder : Interceptor
 
     private static string TextOf(P.OrchestratorAction action) => action switch
     {
-        { ScheduleTask: { } call } => $"activity {call.Name} {call.Input ?? StepOf(call)}{TextOf(call.Tags)}",
+        { ScheduleTask: { } call } => $"activity {call.Name} {call.Input ?? $"step {InputOf(call)}"}{TextOf(call.Tags)}",
         { CreateSubOrchestration: { } child } => $"child {child.Name} {child.InstanceId} {child.Input ?? "no input"}{TextOf(child.Tags)}",
         { SendEvent: { Instance.InstanceId: ['@', ..] } sent } => $"entity {sent.Instance.InstanceId} {sent.Data.Split(",\"id\"")[0]}",
         { SendEvent: { } sent } => $"event {sent.Name} to {sent.Instance.InstanceId} {sent.Data ?? "no data"}",
@@ -71,9 +80,22 @@ internal sealed class WireRecorder : Interceptor
         _ => $"{action.OrchestratorActionTypeCase}",
     };
 
-    /// <summary>Shows the message as a node of 0.11 gets it, so that the recording fixes both forms.</summary>
-    private static string StepOf(P.ScheduleTaskAction call) =>
-        $"step {EarlierStepInputs.Write(StepCommit.Parser.ParseFrom(CommitAction.Parser.ParseFrom(call.ToByteArray()).Step))}";
+    private static bool IsStep(P.ScheduleTaskAction? call) => call is { Input: null };
+
+    /// <summary>The step in the form that <c>EarlierStepInputs</c> reads.</summary>
+    private static string InputOf(P.ScheduleTaskAction call)
+    {
+        var step = StepCommit.Parser.ParseFrom(CommitAction.Parser.ParseFrom(call.ToByteArray()).Step);
+        var commit = step.Commit?.ToByteString().ToBase64();
+        object input = step switch
+        {
+            { HasProblem: true } => new { refusal = step.Problem },
+            { HasRefusal: true } => new { decided = new { refusal = step.Refusal } },
+            { HasResult: true } => new { decided = new { commit, result = step.Result == "" ? null : step.Result } },
+            _ => new[] { commit },
+        };
+        return Encoding.UTF8.GetString(Json.Of(input).Span);
+    }
 
     private static string TextOf(P.TaskFailureDetails? failure) =>
         failure is null ? "none" : $"{failure.ErrorType}: {failure.ErrorMessage}";

@@ -18,6 +18,9 @@ public sealed class EventNode : IAsyncLifetime
 
     public string MoreSettings { get; init; } = "";
 
+    /// <summary>Has the data of the node n1, and is deleted with the node; null for a new cluster.</summary>
+    public string? Folder { get; init; }
+
     public ClusterNode Node => _cluster.Nodes[0];
 
     public ActorClusterClient Client { get; private set; } = null!;
@@ -26,7 +29,7 @@ public sealed class EventNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        var folder = Folder ?? Directory.CreateTempSubdirectory("actorcluster-").FullName;
         _cluster = await LocalCluster.OpenAsync(folder, [new("n1")], $"{Settings}\n{MoreSettings}");
         _listener = await ClientListener.StartAsync(Node);
         Http.BaseAddress = new Uri($"http://{Node.Settings.Self.Http}/v1/topics/");

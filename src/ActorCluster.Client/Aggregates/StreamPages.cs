@@ -119,8 +119,7 @@ internal sealed class StreamPages(ClusterCalls calls)
 
     private static Dictionary<string, bool> AnswersOf(P.ReadStreamsRequest request, P.ReadStreamsResponse response)
     {
-        var known = response.KnownRequests?.Ids.ToHashSet()
-            ?? throw new ActorClusterException(ErrorCodes.Unavailable, "this node cannot look up request IDs: update the nodes first");
+        var known = response.KnownRequests.Ids.ToHashSet();
         return request.Requests.Distinct().ToDictionary(id => id, known.Contains);
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Client.Legacy.Commits;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 
@@ -15,10 +14,10 @@ internal sealed class LocalWorkers
 
     public static LocalWorkers Of(ClusterCalls calls) => calls.State.Get<LocalWorkers>();
 
-    /// <summary>Call it on a request that is otherwise complete. A node of the previous release would refuse a turn.</summary>
+    /// <summary>Call it on a request that is otherwise complete.</summary>
     public static async ValueTask AddFirstTurnAsync(CommitRequest request, ClusterCalls calls)
     {
-        if (request is { StartWorkflows: [var only], Start: [] } && !EarlierStepInputs.Of(calls).AreNeeded
+        if (request is { StartWorkflows: [var only], Start: [] }
             && Of(calls)._bySpace.TryGetValue(calls.Space ?? SpaceScope.Default, out var run))
         {
             request.FirstTurn = await run(only).ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal sealed record FormatStatus(int Format, int Latest, string[] HeldBy, str
 {
     public const string Path = "/v1/format";
 
-    /// <summary>The earliest release that is promised to open the data, such as 0.11.</summary>
+    /// <summary>The earliest release that is promised to open the data, such as 0.12.</summary>
     public string EarliestRelease => ReleaseOf(Format);
 
     /// <summary>Ends a refusal.</summary>

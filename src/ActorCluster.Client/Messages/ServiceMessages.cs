@@ -73,7 +73,6 @@ internal sealed record StoredContract(long Version, string History, string? Uses
 /// <summary>What a service's worker says of itself when it connects.</summary>
 /// <param name="Claim">Applies to all its workflows, activities and entities.</param>
 /// <param name="Instance">The ID in its instance's reports.</param>
-/// <param name="Defaults">Names the rules under which its new workflows begin.</param>
 /// <param name="SilenceTimeoutMs">As in <see cref="InstanceReport"/>.</param>
 internal sealed record WorkerIdentity(OwnerClaim Claim, string Instance, int Defaults, long SilenceTimeoutMs)
 {
@@ -109,7 +108,6 @@ internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanW
 /// <param name="Stage">running, stopping or stopped.</param>
 /// <param name="Build">The application's version.</param>
 /// <param name="Release">The version of its ActorCluster packages.</param>
-/// <param name="Defaults">The same number as its worker's, such as 0.11. Nodes of release 0.11 require it.</param>
 /// <param name="Parts">Its background work.</param>
 /// <param name="SilenceTimeoutMs">It loses its work when it has been silent for this time; 0 for never.</param>
 /// <param name="Space">The space of its client; null for its user's default space.</param>
@@ -118,12 +116,9 @@ internal sealed record TableVersion(Guid Table, int Version, long Tag, bool CanW
 /// <param name="MinInstances">How many instances of the service should work; null for one.</param>
 /// <param name="TopicsId">Names what its build publishes and reads, in the service's contract.</param>
 internal sealed record InstanceReport(
-    string Stage, string Build, string Release, string Defaults, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
+    string Stage, string Build, string Release, PartReport[] Parts, long SilenceTimeoutMs = 0, string? Space = null,
     CarriedTable[]? Tables = null, TableVersion[]? Versions = null, int? MinInstances = null, string? TopicsId = null)
 {
-    /// <summary>The <see cref="InstanceAccepted.Format"/> of the nodes that know all fields.</summary>
-    public const int Format = 11;
-
     public const int MaxMinInstances = 1000;
     public const int MaxParts = 200;
     public const int MaxTables = 20;
@@ -133,27 +128,27 @@ internal sealed record InstanceReport(
     public const long MinSilenceTimeoutMs = 10_000;
     public const long MaxSilenceTimeoutMs = 86_400_000;
 
+    /// <summary>The same number as its worker's, such as 0.11. Nodes of release 0.12 require it, and later ones ignore it.</summary>
+    public string? Defaults { get; init; }
+
     public static string Cut(string text, int length) => text.Length <= length ? text : $"{text[..(length - 1)]}…";
 }
 
 /// <param name="Tables">The IDs of the tables whose reports the node has taken.</param>
 /// <param name="Expired">The service's instances that have been silent for their timeout, and so have lost their work.</param>
 /// <param name="Versions">The offers of the service's other running instances that have the same user.</param>
-/// <param name="Format">The latest format of reports that the node takes. A service of release 0.11 waits for it.</param>
 /// <param name="IsPaused">Whether the instance's own space is paused.</param>
-internal sealed record InstanceAccepted(
-    string[] Tables, string[] Expired, TableVersion[]? Versions = null, int Format = 0, bool IsPaused = false);
+internal sealed record InstanceAccepted(string[] Tables, string[] Expired, TableVersion[]? Versions = null, bool IsPaused = false);
 
 /// <summary>An instance as a node knows it.</summary>
 /// <param name="Id">Its machine's name, and a random suffix for each start.</param>
 /// <param name="State">working, degraded, failing, stopping, silent or gone.</param>
 /// <param name="Build">The application's version.</param>
 /// <param name="Release">The version of its ActorCluster packages.</param>
-/// <param name="Defaults">As in its report. The command line of release 0.11 shows it.</param>
 /// <param name="Parts">Its background work, as of its last report.</param>
 /// <param name="ReportAgeMs">The time since that report, without outages of the cluster.</param>
 internal sealed record InstanceReply(
-    string Id, string State, string Build, string Release, string Defaults, IReadOnlyList<PartReport> Parts, long ReportAgeMs);
+    string Id, string State, string Build, string Release, IReadOnlyList<PartReport> Parts, long ReportAgeMs);
 
 /// <param name="Name">The service.</param>
 /// <param name="Space">The space of its instances' client.</param>

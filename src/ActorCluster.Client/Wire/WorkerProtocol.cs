@@ -12,9 +12,6 @@ internal static class WorkerProtocol
     /// <summary>The header of <c>GetWorkItems</c> that asks for notes, and the property of a turn that holds its note.</summary>
     public const string TurnNote = "actorcluster-turn-note";
 
-    /// <summary>A property of a turn. Only with it does a worker of release 0.11 send a commit as the message of commits.proto.</summary>
-    public const string TypedCommits = "actorcluster-typed-commits";
-
     /// <summary>On <c>GetWorkItems</c>: the worker has no later version. The value is "v" and the percent-encoded version.</summary>
     public const string NewestVersionHeader = "actorcluster-newest-version";
 

@@ -42,13 +42,16 @@ internal static class LogFormat
     /// <summary>Release 0.12: the safe rules are every service's only rules.</summary>
     public const int SafeRules = 12;
 
+    /// <summary>Release 0.13, which has the operations and rules of <see cref="SafeRules"/> so far.</summary>
+    public const int ThreeCopies = 13;
+
     /// <summary>
     /// The latest format of the release before this. Every running member must know it, and the data keeps it until somebody needs more.
     /// </summary>
-    public const int Minimum = DeclaredOutcomes;
+    public const int Minimum = SafeRules;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = SafeRules;
+    public const int Known = ThreeCopies;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -56,6 +59,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnThreeCopies => ThreeCopies,
         >= LogKind.AgreeOnSafeRules => SafeRules,
         >= LogKind.AgreeOnDeclaredOutcomes => DeclaredOutcomes,
         >= LogKind.AgreeOnServices => Services,
@@ -80,6 +84,7 @@ internal static class LogFormat
         Services => LogKind.AgreeOnServices,
         DeclaredOutcomes => LogKind.AgreeOnDeclaredOutcomes,
         SafeRules => LogKind.AgreeOnSafeRules,
+        ThreeCopies => LogKind.AgreeOnThreeCopies,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

@@ -116,4 +116,7 @@ internal static class LogKind
     public const int LogOut = 2260;
     public const int ClaimWrites = 2270; // the owner of a topic or a schedule
     public const int FirstTurn = 2300; // follows the commit that starts its workflow
+
+    // Format 13
+    public const int AgreeOnThreeCopies = 2400;
 }

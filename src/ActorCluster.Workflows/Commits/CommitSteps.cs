@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Commits;
-using ActorCluster.Client.Legacy.Commits;
 using ActorCluster.Client.Legacy.Values;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
@@ -63,12 +62,6 @@ internal static class CommitSteps
         foreach (var start in step.Commit?.StartWorkflows ?? [])
         {
             HeaderTags.Add(start.Tags, HeadersOf(action, calls)?.PassedOn);
-        }
-
-        if (EarlierStepInputs.Of(calls).AreNeeded)
-        {
-            action.Input = EarlierStepInputs.Write(step);
-            return;
         }
 
         action.Input = null;

@@ -19,6 +19,7 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Core.Subscriptions;
+using ActorCluster.Core.Tests.TestSupport;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
@@ -105,7 +106,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, As(LogKind.Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, As(LogKind.FrugalReceive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, Of(new SettleEvents("t", "g", "m", 1, Settlement.Acknowledge, [1]))),
-        new(Nothing, WireOperations.Of(LogKind.RequireDelivery, ChangeCoding.Encode(new RequireDelivery("t", "g", "m", 1, 1, 1)).Span)),
+        new(Nothing, As(LogKind.RequireDelivery, RetiredParts.Encode(new RequireDelivery("t", "g", "m", 1, 1, 1)))),
         new(Data, Of(new RedriveGroup("t", "g", []))),
         new(Nothing, Of(new RedriveGroup("t", "g", [], Discard: true))),
         new(Nothing, Of(new PauseGroup("t", "g", IsPaused: false))),
@@ -117,14 +118,14 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new MaintainTopic("t"))),
         new(Nothing, Of(new DeleteTopic("none"))),
         new(Nothing, EventKinds.Projections("n9", [])),
-        new(Nothing, WireOperations.Of(LogKind.RequireStreamVersion, new RequireStreamVersion("t", "k", 0).Encode().Span)),
-        new(Nothing, WireOperations.Of(LogKind.RequireStreamEnd, new RequireStreamVersion("t", "k", 0) { LastOffset = 0 }.Encode().Span)),
-        new(Nothing, WireOperations.Of(LogKind.CancelDelayed, new CancelDelayed("t", "k", "").Encode().Span)),
+        new(Nothing, As(LogKind.RequireStreamVersion, RetiredParts.Encode(new RequireStreamVersion("t", "k", 0)))),
+        new(Nothing, As(LogKind.RequireStreamEnd, RetiredParts.Encode(new RequireStreamVersion("t", "k", 0) { LastOffset = 0 }))),
+        new(Nothing, As(LogKind.CancelDelayed, RetiredParts.Encode(new CancelDelayed("t", "k", "")))),
         new(Data, WireOperations.Of(LogKind.RaiseInCommit, WorkflowCoding.Encode(new RaiseWorkflowEvent("none", "e", null)).Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
         new(Data, WireOperations.Of(new IndexRequests("t", "k", 0, 1, 1, [new byte[16]]))),
         new(Nothing, Of(new EraseStream("none", "k"))),
-        new(Nothing, WireOperations.Of(LogKind.Forget, new ForgetStream("none", "k", []).Encode().Span)),
+        new(Nothing, As(LogKind.Forget, RetiredParts.Encode(new ForgetStream("none", "k", [])))),
     ];
 
     private static OperationCase[] OfKafka() =>
@@ -284,6 +285,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, As(LogKind.AgreeOnServices, new ActorCluster.Events.Wire.Nothing())),
         new(Nothing, As(LogKind.AgreeOnDeclaredOutcomes, new ActorCluster.Events.Wire.Nothing())),
         new(Nothing, As(LogKind.AgreeOnSafeRules, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, As(LogKind.AgreeOnThreeCopies, new ActorCluster.Events.Wire.Nothing())),
     ];
 
     /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>
@@ -298,6 +300,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     private static WireOperation Auth(string kind) => Json($"auth: {{kind: '{kind}', user: 'u', role: 'r', permission: {{key: 'aw=='}}}}");
 
     private static WireOperation As(int kind, IMessage content) => WireOperations.Of(kind, content);
+
+    private static WireOperation As(int kind, ReadOnlyMemory<byte> content) => WireOperations.Of(kind, content.Span);
 
     private static WireOperation Of(TopicChange change) => TopicChangeTranslation.OperationOf(change);
 

@@ -51,7 +51,6 @@ env:
       fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
   - name: ACTORCLUSTER_MEMBERS
     value: {{ include "actorcluster.members" . }}
-  {{- /* A pod of an earlier release reads the new settings file if it restarts, and would refuse this key there. */}}
   {{- if .Values.insecure }}
   - name: ACTORCLUSTER_INSECURE
     value: "on"

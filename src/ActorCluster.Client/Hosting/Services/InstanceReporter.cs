@@ -228,10 +228,13 @@ internal sealed class InstanceReporter : IDisposable
         var parts = _parts.GroupBy(part => (part.Kind, part.Name)).Select(WorstOf).OrderBy(part => part.Cause is null).Take(MaxParts);
         var tables = _stage == InstanceStage.Stopped ? [] : _work.Value.SelectMany(each => each.Tables).Take(MaxTables);
         return new(
-            Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, $"0.{_identity.Defaults.Stored}", [.. parts],
+            Json.WordOf(_stage), Cut(_identity.Options.Build, MaxNameLength), Release, [.. parts],
             _identity.SilenceTimeoutMs, _space, [.. tables], [.. _offers.Keys.Take(MaxVersions).Select(offer => offer.Version)],
             _identity.Options.MinInstances > 1 ? _identity.Options.MinInstances : null,
-            _work.Value.OfType<ServiceContract>().FirstOrDefault()?.TopicsId);
+            _work.Value.OfType<ServiceContract>().FirstOrDefault()?.TopicsId)
+        {
+            Defaults = $"0.{_identity.Defaults.Stored}",
+        };
     }
 
     private void NoteFailure(Exception cause, bool isStop)

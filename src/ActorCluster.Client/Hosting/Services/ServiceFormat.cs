@@ -1,5 +1,4 @@
 using ActorCluster.Client.Hosting.Checks;
-using ActorCluster.Client.Legacy.Commits;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -14,7 +13,7 @@ namespace ActorCluster.Client.Hosting.Services;
 internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider services) : IHostedWork
 {
     /// <summary>The latest format of this release's nodes.</summary>
-    public const int Own = 12;
+    public const int Own = 13;
 
     private const string Subject = "log format";
 
@@ -95,6 +94,5 @@ internal sealed class ServiceFormat(ServiceIdentity identity, IServiceProvider s
         var calls = cluster.InSpace(null).WithOwnChoice().WithTimeout(AttemptTimeout);
         var response = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
         _isAgreed = response.Read<FormatStatus>().Format >= Own;
-        EarlierStepInputs.Of(cluster).AreNeeded = !_isAgreed;
     }
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -8,36 +7,15 @@ using Google.Protobuf;
 namespace ActorCluster.Client.Legacy.Commits;
 
 /// <summary>
-/// Up to release 0.11, a worker put a <see cref="StepCommit"/> into its activity's input. A node reads that from such workers. A worker
-/// writes it until the members have agreed on its own log format, because its response may still reach a node of 0.11.
+/// A worker of release 0.12 puts a <see cref="StepCommit"/> into its activity's input until it has heard of the agreement on format 12.
 /// <code>
 /// ["BASE64"]                                              a commit, as the message of commits.proto
 /// {"decided": {"commit": "BASE64", "result": "TEXT"}}     the outcome of decisions
 /// {"decided": {"refusal": "CLASS: MESSAGE"}}              their refusal
 /// </code>
 /// </summary>
-internal sealed class EarlierStepInputs
+internal static class EarlierStepInputs
 {
-    private volatile bool _areNeeded = true;
-
-    /// <summary>False once the client knows of the agreement.</summary>
-    public bool AreNeeded { get => _areNeeded; set => _areNeeded = value; }
-
-    public static EarlierStepInputs Of(ClusterCalls calls) => calls.State.Get<EarlierStepInputs>();
-
-    public static string Write(StepCommit step)
-    {
-        var commit = step.Commit?.ToByteString().ToBase64();
-        object input = step switch
-        {
-            { HasProblem: true } => new { refusal = step.Problem },
-            { HasRefusal: true } => new { decided = new Decided(Refusal: step.Refusal) },
-            { HasResult: true } => new { decided = new Decided(commit, step.Result == "" ? null : step.Result) },
-            _ => new[] { commit },
-        };
-        return Encoding.UTF8.GetString(Json.Of(input).Span);
-    }
-
     /// <param name="input">Without the array that the .NET SDK puts around it.</param>
     /// <returns>Null for any other input.</returns>
     /// <exception cref="JsonException">The input is malformed.</exception>

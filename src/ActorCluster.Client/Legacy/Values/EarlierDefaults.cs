@@ -57,10 +57,4 @@ internal readonly record struct EarlierDefaults(int Stored)
 
     /// <summary>The service's period for completed workflows spares canceled ones.</summary>
     public bool KeepsCanceledWorkflows => Stored < Declared;
-
-    /// <summary>
-    /// Those of the executions that a worker without a service's name begins. A worker of a plain SDK gets the current ones. One that asks
-    /// for notes comes from <c>AddWorkflows</c> of release 0.11, and its code expects the earliest.
-    /// </summary>
-    public static EarlierDefaults OfUnnamedWorker(bool asksForNotes) => asksForNotes ? new(0) : Current;
 }

@@ -24,15 +24,6 @@ internal sealed record ForgetStream(string Topic, string Key, IReadOnlyList<stri
     public static ForgetStream Decode(ReadOnlyMemory<byte> bytes) =>
         ChangeCoding.Whole(bytes, static (ref from) => new ForgetStream(from.Text(), from.Text(), from.Texts()));
 
-    public ReadOnlyMemory<byte> Encode()
-    {
-        var writer = new RecordWriter();
-        writer.Text(Topic);
-        writer.Text(Key);
-        writer.Texts(WorkflowIds);
-        return writer.Written;
-    }
-
     public void Describe(RecordWriter effects)
     {
         effects.Octet(9);

@@ -27,8 +27,8 @@ internal readonly record struct RevisionGap(Revision First, Revision End, bool I
 }
 
 /// <summary>
-/// The gaps in the revisions of a log, oldest first. Reads and watches treat a gap as compacted. Commands do not, because a member with
-/// the previous release would decide otherwise.
+/// The gaps in the revisions of a log, oldest first. Reads and watches treat a gap as compacted. Commands do not, because a stored entry
+/// must keep the result that it had in its release.
 /// </summary>
 internal sealed record LostRevisions(ImmutableArray<RevisionGap> Gaps)
 {

@@ -1,5 +1,4 @@
 using ActorCluster.Core.Formats;
-using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Circuits;
 using ActorCluster.Core.Workflows.Flow;
@@ -76,8 +75,6 @@ internal static class WorkflowCoding
         CompleteWork done when HasWaits(done.Events) || HasWaits(done.NextTurn?.Response ?? []) => LogKind.StateWaits,
         StageWork part when HasWaits(part.Events) => LogKind.StateWaits,
         CompleteWork { TurnAfterCommit: not null } => LogKind.ShortDecisions,
-        CompleteWork done when HasStreamEnds(done.Events) || HasStreamEnds(done.NextTurn?.Response ?? []) => LogKind.ShortDecisions,
-        StageWork part when HasStreamEnds(part.Events) => LogKind.ShortDecisions,
         StartAnew => LogKind.StartAnew,
         RecordFirstTurn => LogKind.FirstTurn,
         ConnectWithBreakers or MoveCircuit => LogKind.WorkerBreakers,
@@ -113,9 +110,6 @@ internal static class WorkflowCoding
 
     private static bool HasWaits(IReadOnlyList<WorkflowEvent> response) =>
         response.Any(each => each.Kind == WorkflowEventKind.Looked || StateWaits.StreamOf(each) is not null);
-
-    private static bool HasStreamEnds(IReadOnlyList<WorkflowEvent> response) =>
-        response.Any(each => (each.Commit as Format11Commit)?.StreamConditions.Any(stream => stream.LastOffset is not null) == true);
 
     /// <summary>Most operations on an instance are its ID, a text and a flag.</summary>
     private static Codec About<T>(Func<T, (string Id, string? Text, bool Flag)> split, Func<string, string?, bool, T> join)

@@ -4,8 +4,8 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.StateMachine.Restoring;
 
 /// <summary>
-/// The ID of the cluster that first had this data. That cluster itself has no such row, so the previous release's log needs no entry for
-/// it. Each backup gets the row, and a restored cluster keeps it.
+/// The ID of the cluster that first had this data. That cluster itself has no such row, so its log needs no entry for it.
+/// Each backup gets the row, and a restored cluster keeps it.
 /// </summary>
 internal static class Ancestry
 {

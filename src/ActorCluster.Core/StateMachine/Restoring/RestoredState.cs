@@ -17,7 +17,7 @@ namespace ActorCluster.Core.StateMachine.Restoring;
 /// </summary>
 internal static class RestoredState
 {
-    /// <summary>What a restore adds to the revision. It is all that a log gets if it cannot take a <see cref="RaiseRevision"/>.</summary>
+    /// <summary>What a restore adds to the revision, until the first leader appends its <see cref="RaiseRevision"/>.</summary>
     public const long ProvisionalRaise = 1_000_000_000;
 
     /// <summary>The highest revision at which a log may begin. It leaves room for every later write.</summary>

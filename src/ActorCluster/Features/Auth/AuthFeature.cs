@@ -14,12 +14,7 @@ internal sealed class AuthFeature : ServedFeature
     {
         if (replica is { IsDefault: true, Settings.RequiresLogins: true })
         {
-            var first = new FirstLogin(Path.GetDirectoryName(replica.Settings.DataDirectory)!, replica, replica.View.Auth)
-            {
-                AgreeOnFormatIfNewAsync = cancellation => replica.View is { Machine.Revision: 1, Counts: { Topics: 0, UnfinishedSagas: 0 } }
-                    ? replica.Formats.CanUseAsync(Core.Formats.LogFormat.Known, cancellation).AsTask()
-                    : Task.CompletedTask,
-            };
+            var first = new FirstLogin(Path.GetDirectoryName(replica.Settings.DataDirectory)!, replica, replica.View.Auth);
             replica.Background.Add(new("the first login of root", TaskRole.ServingReplica, first.RunAsync));
         }
     }
@@ -27,7 +22,7 @@ internal sealed class AuthFeature : ServedFeature
     public override void Declare(RouteTable routes)
     {
         AuthService.Declare(routes.Grpc(RouteScope.Cluster, "etcdserverpb.Auth", ServiceOf, () => Wire.Auth.Descriptor));
-        LogoutApi.Declare(routes.Http(RouteScope.Cluster, root => new LogoutApi(root, root.Formats, root.Services.Get<IRevocations>())));
+        LogoutApi.Declare(routes.Http(RouteScope.Cluster, root => new LogoutApi(root, root.Services.Get<IRevocations>())));
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses)

@@ -21,9 +21,6 @@ internal sealed class FirstLogin(string dataDirectory, IReplica log, AuthView vi
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs once logins are on. A logout needs the latest log format, which a new cluster can have at once.</summary>
-    public required Func<CancellationToken, Task> AgreeOnFormatIfNewAsync { get; init; }
-
     public static void Save(string dataDirectory, byte[] passwordHash) =>
         OwnerOnly.Replace(Path.Combine(OwnerOnly.CreateFolder(dataDirectory).FullName, FileName), passwordHash);
 
@@ -39,7 +36,6 @@ internal sealed class FirstLogin(string dataDirectory, IReplica log, AuthView vi
                 (await log.ExecuteAsync(CommandBytes.Of(new Machine.Wire.Operation { Auth = change }), cancellation)).EnsureSuccess();
             }
 
-            await AgreeOnFormatIfNewAsync(cancellation);
             DiskNames.Delete(file);
         }
 

@@ -1,7 +1,5 @@
 using ActorCluster.Access;
-using ActorCluster.Admission;
 using ActorCluster.Core.Auth;
-using ActorCluster.Core.Formats;
 using ActorCluster.Http;
 using ActorCluster.Machine;
 using ActorCluster.Routing;
@@ -10,17 +8,16 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Auth;
 
 /// <summary>Revokes the cluster's own token with which a request is sent.</summary>
-internal sealed class LogoutApi(IReplica log, FormatGate formats, IRevocations revocations)
+internal sealed class LogoutApi(IReplica log, IRevocations revocations)
 {
     public static void Declare(HttpRoutes<LogoutApi> web) => web.Strict(
         "POST", "/v1/logout", api => api.LogOutAsync, AccessRule.AnyUser, Audited.No,
         new("logOut", "Revokes the token of this request, unless it is a provider's", typeof(LogoutReply)));
 
-    /// <summary>A logout must not end the way back to the previous release, so it asks for no agreement.</summary>
     private async Task LogOutAsync(HttpContext context)
     {
         var login = context.Features.Get<Caller>()?.Login;
-        if (login?.Token is not { } token || !formats.HasAgreedOn(LogFormat.ThatAdded(LogKind.LogOut)))
+        if (login?.Token is not { } token)
         {
             await HttpReplies.WriteAsync(context, new LogoutReply(IsRevoked: false));
             return;

@@ -22,9 +22,6 @@ internal sealed class CommitKind() : CompositeKind(LogKind.Commit), IOperationSe
     public AuditedChange? Describe(Operation operation) =>
         CommitParts.All.Select(part => part.Describe(operation)).FirstOrDefault(change => change is not null);
 
-    /// <inheritdoc cref="Split"/>
-    public List<Operation> Read(ReadOnlyMemory<byte> message) => Split(message).ConvertAll(part => part.Value);
-
     public override List<(DeclaredKind Kind, Operation Value)> Split(ReadOnlyMemory<byte> content)
     {
         List<KeyCompare> conditions = [];

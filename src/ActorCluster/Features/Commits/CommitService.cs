@@ -1,14 +1,13 @@
 using System.Text;
-using ActorCluster.Admission;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Wire.Commits;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Forgetting;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Http;
-using ActorCluster.Legacy.Commits;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
@@ -22,8 +21,7 @@ namespace ActorCluster.Commits;
 
 /// <summary>Puts the commit of a request or a handler into the log, as one entry.</summary>
 internal sealed class CommitService(
-    CommitChecks checks, FormatGate formats, SagaService sagas, WaitingMembers waiting, IReplica replica, EventSettings events,
-    TimeProvider time)
+    CommitChecks checks, SagaService sagas, WaitingMembers waiting, IReplica replica, EventSettings events, TimeProvider time)
 {
     /// <summary>Null without an archive.</summary>
     public ArchiveSettings? Archive { get; init; }
@@ -66,7 +64,7 @@ internal sealed class CommitService(
         var complete = CommitChecks.Complete(commit, logId, Traces.Current);
 
         // The turn has seen the start as it was sent, without a trace or an ID that this node has given it.
-        var turnFits = turn is not null && formats.IsLatestInUse && complete is { StartWorkflows: [var start], Start: [] }
+        var turnFits = turn is not null && complete is { StartWorkflows: [var start], Start: [] }
             && start.Id == turn.Id && start.Equals(commit.StartWorkflows[0]);
         var answer = await SubmitAsync(complete, turnFits ? turn : null, cancellation);
         if (answer.Failure?.Condition != RememberRequest.Condition)
@@ -169,11 +167,11 @@ internal sealed class CommitService(
     /// The node completes the start of a saga from its definition, so that stays an operation of its own. It stands between the parts that
     /// <see cref="CommitParts"/> applies before and after it.
     /// </summary>
-    private Operation[] OperationsOf(CommitRequest commit)
+    private static Operation[] OperationsOf(CommitRequest commit)
     {
         if (commit.Start.Count == 0)
         {
-            return Encode(commit);
+            return [Encode(commit)];
         }
 
         var before = commit.Clone();
@@ -183,16 +181,18 @@ internal sealed class CommitService(
         Array.ForEach(CommitParts.All[..(place + 1)], part => part.Field.Accessor.Clear(after));
 
         // A start looks for a saga.started of the application's own among the command's publishes, and not inside a message.
-        var announces = after.Publish.Any(batch => batch.Events.Any(each => each.Type == SagaCommands.StartedType));
-        return [.. Encode(before), .. commit.Start.Select(OperationOf), .. after.CalculateSize() == 0 ? [] : Encode(after, announces)];
+        List<Operation> publishes = [];
+        if (after.Publish.Any(batch => batch.Events.Any(each => each.Type == SagaCommands.StartedType)))
+        {
+            publishes.AddRange(after.Publish.Select(batch => TopicService.OperationOf(PublishCoding.Decode(batch.ToByteArray()))));
+            after.Publish.Clear();
+        }
+
+        Operation[] remainder = after.CalculateSize() == 0 ? [] : [Encode(after)];
+        return [Encode(before), .. commit.Start.Select(OperationOf), .. remainder, .. publishes];
     }
 
-    private Operation[] Encode(CommitRequest commit, bool isSplit = false)
-    {
-        var message = commit.ToByteArray();
-        var earlier = formats.IsLatestInUse && !isSplit ? null : EarlierCommitKinds.OperationsOf(CommitKind.Instance.Read(message));
-        return earlier ?? [WireOperations.Of(LogKind.Commit, message)];
-    }
+    private static Operation Encode(CommitRequest commit) => WireOperations.Of(LogKind.Commit, commit.ToByteArray());
 
     /// <summary>The start of a saga may need several commands.</summary>
     private Task<Answer> ExecuteAsync(CommitRequest commit, Operation[] operations, CancellationToken cancellation) =>

@@ -17,7 +17,7 @@ namespace ActorCluster.Commits;
 /// <summary>Operations of several features in one entry of the log.</summary>
 internal sealed class CommitsFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [CommitKind.Instance, new EarlierCommitKinds()];
+    public override IEnumerable<IOperationSet> Operations => [CommitKind.Instance, new RetiredCommitKinds()];
 
     public override void Start(Replica replica) => replica.Services.Add<Func<IStepCommits>>(() => StepsOf(replica));
 
@@ -35,10 +35,10 @@ internal sealed class CommitsFeature : ServedFeature
     private static CommitChecks ChecksOf(Replica replica) => new(replica.Settings.Requests, replica.WorkflowService);
 
     private static StepCommits StepsOf(Replica replica) =>
-        new(ChecksOf(replica), replica.Gate, replica, replica.Capacity, replica.Formats) { Space = replica.Scope.Space };
+        new(ChecksOf(replica), replica.Gate, replica, replica.Capacity) { Space = replica.Scope.Space };
 
     private static CommitService ServiceOf(Replica replica) => new(
-        ChecksOf(replica), replica.Formats, replica.SagaService, replica.TopicService.Calls.Waiting, replica, replica.Settings.Events,
+        ChecksOf(replica), replica.SagaService, replica.TopicService.Calls.Waiting, replica, replica.Settings.Events,
         replica.WorkflowService.Time)
     {
         Archive = replica.Node.Settings.Archive,

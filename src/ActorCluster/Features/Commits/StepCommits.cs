@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Access;
 using ActorCluster.Admission;
-using ActorCluster.Audit;
 using ActorCluster.Client;
 using ActorCluster.Client.Commits;
 using ActorCluster.Client.Legacy.Commits;
@@ -10,7 +9,6 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Core.Formats;
-using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
@@ -23,16 +21,14 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Commits;
 
 /// <summary>
-/// Does for the commit of a workflow's step what admission does for a command: syntax, permissions, capacity and the log format. The
-/// history keeps the commit as JSON, which is also the input that a plain SDK sends.
+/// Does for the commit of a workflow's step what admission does for a command: syntax, permissions and capacity. The history keeps
+/// the commit as JSON, which is also the input that a plain SDK sends.
 /// </summary>
 /// <param name="checks">Those of every commit.</param>
 /// <param name="gate">Checks the worker's permissions.</param>
 /// <param name="commands">Decodes the commit.</param>
 /// <param name="capacity">Says whether it has room.</param>
-/// <param name="formats">Says in which form it enters the log.</param>
-internal sealed class StepCommits(
-    CommitChecks checks, AccessGate gate, IClientCommands commands, NodeCapacity capacity, FormatGate formats) : IStepCommits
+internal sealed class StepCommits(CommitChecks checks, AccessGate gate, IClientCommands commands, NodeCapacity capacity) : IStepCommits
 {
     /// <summary>The name of the space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -59,7 +55,7 @@ internal sealed class StepCommits(
             checks.Check(commit, mayBeEmpty: step.HasResult);
             action = action with { Data = input ?? $"[{Encoding.UTF8.GetString(CommitJson.Of(commit).Span)}]" };
             await gate.CheckAsync(call, caller => CommitChecks.AuthorizeAsync(caller, commit));
-            return await AdmitAsync(action, MessageOf(commit, action, call), call);
+            return Admit(action, MessageOf(commit, action, call));
         }
         catch (Exception wrong)
             when (wrong is BadRequestException or FormatException or InvalidProtocolBufferException or ArgumentException)
@@ -111,7 +107,7 @@ internal sealed class StepCommits(
         return message;
     }
 
-    private async ValueTask<WorkflowEvent> AdmitAsync(WorkflowEvent action, byte[] message, UnaryCall call)
+    private WorkflowEvent Admit(WorkflowEvent action, byte[] message)
     {
         if (!commands.TryParse(CommandBytes.Join(atUnixMs: 0, [(LogKind.Commit, message)]), out var command, out var refusal))
         {
@@ -123,16 +119,7 @@ internal sealed class StepCommits(
             return action with { Failure = new(ErrorCodes.NoSpace, problem) };
         }
 
-        if (!formats.IsLatestInUse && Format11Commit.Of([.. command.Operations.Select(each => each.Value)]) is { } earlier)
-        {
-            return action with { Commit = earlier };
-        }
-
-        // Only the step waits for the agreement. The admission of its turn would refuse the turn's other actions too.
-        var need = new FormatNeed("a workflow's commit", Caller: null);
-        return await formats.RequireAsync(LogFormat.Known, need, call.RequestAborted) is { } unagreed
-            ? action with { Failure = new(ErrorCodes.Unavailable, unagreed) }
-            : action with { Commit = new CommitMessage(message) };
+        return action with { Commit = new CommitMessage(message) };
     }
 
     /// <summary>Only a node sets these two tags.</summary>

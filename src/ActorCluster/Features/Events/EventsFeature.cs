@@ -82,7 +82,7 @@ internal sealed class EventsFeature : ServedFeature
 
     private static TopicsService ServiceOf(Replica replica) => new(
         replica.TopicService, replica.Services.Get<StreamClaims>(), replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers,
-        replica.Settings.Events, new EarlierRequestSearch(replica, replica.TopicService.Calls, replica.Formats),
+        replica.Settings.Events, new EarlierRequestSearch(replica, replica.TopicService.Calls),
         replica.Services.Get<KeySubscriptions>());
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);

@@ -14,20 +14,13 @@ internal sealed class PositionReporter(ReadModelParts parts)
     public IReadOnlyList<ProjectedOffset> Initial => [.. Positions().Select(position => position with { Through = 0 })];
 
     /// <summary>Reports if the log says something else. It blocks while the database is flushed.</summary>
-    /// <param name="isAgreed">Whether the log has its first agreement, which carries the <see cref="Initial"/> report.</param>
-    public async Task ReportAsync(bool isAgreed)
+    public async Task ReportAsync()
     {
-        var (positions, isAwaited) = (Positions().ToArray(), false);
+        var positions = Positions().ToArray();
         for (var i = 0; i < positions.Length; i++)
         {
             var (options, _) = await parts.ReadAsync<StoredOptions>(new StoredOptionsQuery(positions[i].Topic));
-            isAwaited |= options.Topic.RemoveConsumed;
             positions[i] = options.Topic.RemoveConsumed ? positions[i] : positions[i] with { Through = 0 };
-        }
-
-        if (!isAgreed && !isAwaited)
-        {
-            return;
         }
 
         var member = parts.Replica.Name.Name;

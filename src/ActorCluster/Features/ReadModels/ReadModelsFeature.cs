@@ -75,7 +75,12 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
 
         replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
         {
-            await positions.ReportAsync(replica.Formats.HasAgreement);
+            // The first agreement carries each member's initial report.
+            if (replica.Formats.HasAgreement)
+            {
+                await positions.ReportAsync();
+            }
+
             return NextRun.After(TimeSpan.FromSeconds(1));
         }));
     }

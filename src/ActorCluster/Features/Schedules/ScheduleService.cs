@@ -37,7 +37,7 @@ internal sealed class ScheduleService(IReplica replica, ScheduleActions actions,
         return run.Detail;
     }
 
-    /// <summary>A stored expression keeps its meaning, and a host of the previous release puts it again at each start.</summary>
+    /// <summary>A stored expression keeps its meaning, so it can be put again, as with another target.</summary>
     private async Task<bool> HasSameCronAsync(PutSchedule put, CancellationToken cancellation)
     {
         var answer = await replica.ReadAsync(new ScheduleQuery(put.Name), Consistency.Linearizable, cancellation);

@@ -101,7 +101,7 @@ internal sealed class ReportsApi(
 
         var expired = board.InstancesOf(instance.Service).Where(each => each.HasExpired).Select(each => each.Id).ToArray();
         var accepted = new InstanceAccepted(
-            [.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance), Format,
+            [.. taken.Select(table => table.Id)], expired, board.VersionsBeside(instance),
             pause.Covers(report.Space ?? Core.Spaces.Space.Default));
         await HttpReplies.WriteAsync(context, accepted);
     }

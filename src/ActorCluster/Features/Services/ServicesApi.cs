@@ -41,7 +41,7 @@ internal sealed class ServicesApi(string space, ServiceLog own, ServiceLog regis
         var report = instance.Report;
         var all = report.Parts.Concat(instance.WorstCircuits.Select(circuit => circuit.Part));
         List<PartReport> parts = [.. all.Select(part => withCauses ? part : part with { Problem = null })];
-        return new(instance.Id, Words.Of(instance.State), report.Build, report.Release, report.Defaults, parts, instance.AgeMs);
+        return new(instance.Id, Words.Of(instance.State), report.Build, report.Release, parts, instance.AgeMs);
     }
 
     private async Task ListAsync(HttpContext context)

@@ -46,7 +46,7 @@ internal sealed class ServicesFeature : ServedFeature
         FormatApi.Declare(routes.Http(RouteScope.Cluster, root => new FormatApi(root.Formats)));
         ContractsApi.Declare(routes.Http(RouteScope.Space, replica => new ContractsApi(replica.ServiceLog, TopicsOf(replica))));
         ContractsApi.DeclareForStrangers(routes.Http(RouteScope.Cluster, root => new ContractsApi(root.ServiceLog, TopicsOf(root))));
-        WritersApi.Declare(routes.Http(RouteScope.Space, replica => new WritersApi(replica.ServiceLog, replica.Formats)));
+        WritersApi.Declare(routes.Http(RouteScope.Space, replica => new WritersApi(replica.ServiceLog)));
         ServicesApi.Declare(routes.Http(RouteScope.Space, replica =>
             new ServicesApi(SpaceOf(replica), replica.ServiceLog, replica.Node.Default.ServiceLog, replica.ServiceBoard, replica.Gate)));
     }

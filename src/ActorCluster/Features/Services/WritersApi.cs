@@ -1,4 +1,3 @@
-using ActorCluster.Admission;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Services;
@@ -13,7 +12,7 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Services;
 
 /// <summary>Decides which named service may write to a topic of aggregates, or put a schedule.</summary>
-internal sealed class WritersApi(ServiceLog log, FormatGate formats)
+internal sealed class WritersApi(ServiceLog log)
 {
     public static void Declare(HttpRoutes<WritersApi> web)
     {
@@ -25,7 +24,6 @@ internal sealed class WritersApi(ServiceLog log, FormatGate formats)
             new("claimSchedule", "Makes a service an owner of a schedule", typeof(ClaimDecision), typeof(OwnerClaim)));
     }
 
-    /// <summary>Before the agreement on the latest format nobody owns such a name, and a write must not wait for that.</summary>
     private async Task ClaimAsync(HttpContext context, NameKind kind, string parameter)
     {
         var name = new ServedName(kind, Scope: "", context.RouteValue(parameter));
@@ -39,7 +37,7 @@ internal sealed class WritersApi(ServiceLog log, FormatGate formats)
         string? refusal = null;
         try
         {
-            await (asked.IsTrial || !formats.IsLatestInUse
+            await (asked.IsTrial
                 ? log.AskAsync<ClaimStatus>(new ClaimQuery(claim), Consistency.Linearizable, context.RequestAborted)
                 : log.ClaimAsync(claim, Consistency.Linearizable, context.RequestAborted));
         }

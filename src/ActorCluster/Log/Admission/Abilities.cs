@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorCluster.Peers;
 
 namespace ActorCluster.Admission;
@@ -17,6 +18,10 @@ internal sealed record Abilities(int LogFormat, long Applied)
 
     /// <summary>Whether its settings keep the data at the previous release's format.</summary>
     public bool HoldsFormat { get; init; }
+
+    /// <summary>The latest format on which it lets the members agree. A hold means the format before that of its own release.</summary>
+    [JsonIgnore]
+    public int AllowedFormat => HoldsFormat ? LogFormat - 1 : LogFormat;
 
     /// <summary>Its failure domain. Empty if it has none.</summary>
     public string Zone { get; init; } = "";

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
-using ActorCluster.Legacy.Admission;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Peers;
 using ActorCluster.StateMachine;
@@ -11,10 +11,11 @@ using ActorCluster.StateMachine;
 namespace ActorCluster.Admission;
 
 /// <summary>
-/// Keeps entries out of the log that a member would skip or apply differently. Before the first command that needs a
-/// <see cref="LogFormat"/>, the log records the members' agreement on that format, and on no later one. So the previous release can open
-/// the data until somebody needs <see cref="LogFormat.Known"/>. While a member is older or holds the format, that need is refused. For a
-/// silent member its last answer counts. Safe for use by many threads at once.
+/// Keeps entries out of the log that a member would skip or apply differently. No command enters it before the members have agreed on a
+/// <see cref="LogFormat"/>. A new cluster agrees on <see cref="LogFormat.Known"/>. Existing data moves only to
+/// <see cref="LogFormat.Minimum"/>, so the previous release can open it until a command or a service needs more. While a member is older or
+/// holds the format, that need is refused, and a new cluster begins at the minimum too. For a silent member its last answer counts.
+/// Thread-safe.
 /// </summary>
 /// <param name="peers">Asks the members for their formats.</param>
 /// <param name="agreed">The format of the last agreement that this node has applied, or 0.</param>
@@ -40,26 +41,24 @@ internal sealed class FormatGate(
     /// <summary>Records who has ended the way back to the previous release. Null in a named space.</summary>
     public FormatAudit? Audit { get; init; }
 
+    /// <summary>Whether this is the default space, and its log has no command yet as far as this node has applied it.</summary>
+    public Func<bool> IsNewCluster { get; init; } = () => false;
+
     /// <summary>Whether this node has applied any agreement.</summary>
     public bool HasAgreement => Agreed > 0;
 
-    /// <summary>Whether the cluster has agreed on the latest format, so that using it here ends no way back.</summary>
-    public bool IsLatestInUse => (Cluster ?? this).HasAgreedOn(LogFormat.Known);
-
-    /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
-    public IReadOnlyList<NodeId> Unsupported => HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
-
-    /// <summary>Whether a member has answered that it holds the format, or does not know the latest one.</summary>
-    public bool HasMemberBehind => Array.Exists(MembersBelow(LogFormat.Known), _answers.ContainsKey);
+    /// <summary>The members that still take part in the log, although they lack the minimum format or hold the data below it.</summary>
+    public IReadOnlyList<NodeId> Unsupported => (Cluster ?? this).HasAgreedOn(Minimum) ? [] : MembersBelow(Minimum);
 
     /// <summary>The format that the data has or gets by itself, and the members that keep it there, by their last answers.</summary>
     public FormatStatus Status
     {
         get
         {
-            var below = HasAgreedOn(LogFormat.Known) ? [] : MembersBelow(LogFormat.Known);
+            var format = BeginsAtLatest ? LogFormat.Known : Math.Max(Agreed, Minimum);
+            var below = format == LogFormat.Known ? [] : MembersBelow(LogFormat.Known);
             var holders = Array.FindAll(below, member => _answers.GetValueOrDefault(member)?.HoldsFormat == true);
-            return new(Math.Max(Agreed, Minimum), LogFormat.Known, NamesOf(holders), NamesOf(below.Except(holders)));
+            return new(format, LogFormat.Known, NamesOf(holders), NamesOf(below.Except(holders)));
 
             static string[] NamesOf(IEnumerable<NodeId> members) =>
                 [.. members.Select(member => member.Name).Order(StringComparer.Ordinal)];
@@ -74,14 +73,22 @@ internal sealed class FormatGate(
 
     private int Agreed => agreed();
 
+    /// <summary>A named space follows the cluster with its next command, so the cluster's agreement wakes no sleeping space.</summary>
+    private int Floor => Cluster?.HasAgreedOn(LogFormat.Known) == true ? LogFormat.Known : Minimum;
+
+    /// <summary>
+    /// A new cluster has no data for the previous release to open. Its founders have just met, so only an answer keeps it at the minimum,
+    /// and a founder that has failed since does not.
+    /// </summary>
+    private bool BeginsAtLatest => IsNewCluster() && !Array.Exists(MembersBelow(LogFormat.Known), _answers.ContainsKey);
+
     private NodeId[] Members => [peers.Self, .. peers.Others];
 
     /// <summary>Only looks. Work that no user has asked for calls this, because <see cref="CanUseAsync"/> can end the way back.</summary>
     public bool HasAgreedOn(int format) => format <= Agreed;
 
     /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
-    public bool IsOpenFor(ParsedCommand command) =>
-        HasAgreedOn(FormatFor(command)) || (!(HasAgreement && IsLatestInUse) && UnagreedLog.MayTake(command));
+    public bool IsOpenFor(ParsedCommand command) => HasAgreedOn(FormatFor(command));
 
     /// <returns>The refusal; null if the command may enter the log.</returns>
     public async Task<Answer?> AdmitAsync(ParsedCommand command, CancellationToken token)
@@ -121,7 +128,7 @@ internal sealed class FormatGate(
             return null;
         }
 
-        var target = Math.Max(format, Minimum);
+        var target = Math.Max(format, Floor);
         if (Cluster is not null && await Cluster.RequireAsync(target, need, token) is { } refusal)
         {
             return refusal;
@@ -158,8 +165,7 @@ internal sealed class FormatGate(
         return Status;
     }
 
-    /// <summary>A named space follows the cluster with its next command, so the agreement wakes no sleeping space.</summary>
-    private int FormatFor(ParsedCommand command) => IsLatestInUse ? LogFormat.Known : Math.Max(command.Format, Minimum);
+    private int FormatFor(ParsedCommand command) => Math.Max(command.Format, Floor);
 
     private string RefusalOf(int format)
     {
@@ -173,12 +179,7 @@ internal sealed class FormatGate(
         return $"this needs a later release at {names}: upgrade or start them first";
     }
 
-    private bool IsBelow(NodeId member, int format) => _answers.GetValueOrDefault(member) switch
-    {
-        null => format > Minimum,
-        { HoldsFormat: true } => format > Minimum,
-        var abilities => format > abilities.LogFormat,
-    };
+    private bool IsBelow(NodeId member, int format) => format > (_answers.GetValueOrDefault(member)?.AllowedFormat ?? Minimum);
 
     private NodeId[] MembersBelow(int format) => Array.FindAll(Members, member => IsBelow(member, format));
 
@@ -211,6 +212,19 @@ internal sealed class FormatGate(
             await AskAllAsync();
         }
 
+        if (BeginsAtLatest)
+        {
+            // No way back ends here, so there is nothing to audit.
+            await RecordAsync(LogFormat.Known, audited: null);
+            return true;
+        }
+
+        // Another node may have recorded an agreement while the members were asked.
+        if (HasAgreedOn(format))
+        {
+            return true;
+        }
+
         if (Cluster is null)
         {
             _blockers = MembersBelow(LogFormat.Known);
@@ -220,17 +234,13 @@ internal sealed class FormatGate(
             }
         }
 
-        if (!HasAgreedOn(format))
-        {
-            await RecordAsync(format, need);
-        }
-
+        var endsWayBack = format > Minimum;
+        await RecordAsync(format, endsWayBack ? Audit?.Prepare(format, need) : null);
         return true;
     }
 
-    private async Task RecordAsync(int format, FormatNeed need)
+    private async Task RecordAsync(int format, StoreAudit? audited)
     {
-        var audited = format > Minimum ? Audit?.Prepare(format, need) : null;
         var operations = AgreementOn(format);
         if (audited is not null)
         {

@@ -1,21 +1,16 @@
 using ActorCluster.Background;
+using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 
 namespace ActorCluster.Admission;
 
 /// <summary>
 /// Learns the members' releases from the start on, until the log records that all know the latest format. Stops this node if a member's
-/// release is too old to run beside it. By itself, it makes the members agree only on the previous release's format.
+/// release is too old to run beside it. The leader brings a new or an older log to its first format without waiting for a command.
 /// </summary>
 internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fault)
 {
-    private const int EntriesBeforeAgreement = 10_000;
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-
-    /// <summary>Without an agreement, large batches are written twice.</summary>
-    private bool IsAgreementDue => gate.HasAgreement || view.Counts?.HasHadBatches == true
-        || view.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
 
     /// <summary>For the latest format, a named space relies on the answers in the default space.</summary>
     private bool IsDone => gate.HasAgreedOn(gate.Cluster is null ? LogFormat.Known : LogFormat.Minimum);
@@ -32,18 +27,19 @@ internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fau
         await gate.SurveyAsync().WaitAsync(cancellation);
         if (gate.Unsupported is [_, ..] unsupported)
         {
-            var release = $"0.{LogFormat.Minimum}.0";
-            var problem = $"this release cannot run beside one before {release}, which runs at {string.Join(", ", unsupported)}: "
-                + $"upgrade every node to {release} first, or stop all nodes before you upgrade them";
-            fault.Report(problem, null, NodeFailureKind.NotAdmitted);
+            fault.Report(ProblemOf(unsupported), null, NodeFailureKind.NotAdmitted);
             return NextRun.WhenWoken;
         }
 
-        if (IsAgreementDue && view.Member.LeaderRules is not null)
+        if (view.Member.LeaderRules is not null)
         {
             await gate.CanUseAsync(LogFormat.Minimum, cancellation);
         }
 
         return NextRun.After(Interval);
     }
+
+    private static string ProblemOf(IEnumerable<NodeId> members) =>
+        $"this release needs log format {LogFormat.Minimum}, but the release or the hold-log-format of {string.Join(", ", members)} keeps "
+        + $"the data below it: first run 0.{LogFormat.Minimum}.0 without a hold on every node, or stop all nodes before you upgrade them";
 }

@@ -21,20 +21,23 @@ internal sealed class RevisionGate(
     Func<Machine.Wire.Operation, Task<Answer>> submit)
 {
     private readonly SemaphoreSlim _turn = new(1);
-    private volatile bool _isWaived;
 
     /// <summary>A replica that has applied nothing cannot know whether its log was restored.</summary>
-    public bool IsOpen => _isWaived || (view.Counts is { HasApplied: true, IsRaiseDue: false } && !losses.NeedsRaise);
+    public bool IsOpen => view.Counts is { HasApplied: true, IsRaiseDue: false } && !losses.NeedsRaise;
 
     /// <summary>Does nothing if no raise is due.</summary>
-    /// <exception cref="ReadUnavailableException">There is no majority, or a member has not said which formats it knows.</exception>
+    /// <exception cref="ReadUnavailableException">There is no majority, or a member's release is too old.</exception>
     public async Task RaiseAsync(CancellationToken cancellation)
     {
         await (IsOpen ? Task.CompletedTask : log.CatchUpAsync(Consistency.Linearizable, cancellation));
         await _turn.WaitAsync(cancellation);
         try
         {
-            _isWaived |= !IsOpen && !await TrySubmitAsync(new(losses.NeedsRaise), cancellation);
+            if (!IsOpen)
+            {
+                await SubmitAsync(new(losses.NeedsRaise), cancellation);
+            }
+
             losses.Settle();
         }
         finally
@@ -43,20 +46,20 @@ internal sealed class RevisionGate(
         }
     }
 
-    /// <returns>False if the cluster must keep the previous release's format, which has no such operation.</returns>
     /// <exception cref="ReadUnavailableException">As for <see cref="RaiseAsync"/>.</exception>
-    private async Task<bool> TrySubmitAsync(RaiseRevision raise, CancellationToken cancellation)
+    private async Task SubmitAsync(RaiseRevision raise, CancellationToken cancellation)
     {
         await (pauses?.CopyAsync(cancellation) ?? Task.CompletedTask);
         var need = new FormatNeed(raise.IsAfterLoss ? "an accepted loss" : "a restore", null);
         if (await formats.RequireAsync(LogFormat.ThatAdded(LogKind.RaiseRevision), need, cancellation) is { } refusal)
         {
-            // All founders of a restored cluster have just met, so a silent one is expected back.
-            return formats.Cluster is null && !formats.HasMemberBehind ? throw new ReadUnavailableException(refusal) : false;
+            throw new ReadUnavailableException(refusal);
         }
 
-        return (await submit(WireOperations.Of(LogKind.RaiseRevision, raise.Encode()))).Failure is { } failure
-            ? throw new ReadUnavailableException($"nothing was applied: the revision could not be raised ({failure.Code})")
-            : true;
+        var answer = await submit(WireOperations.Of(LogKind.RaiseRevision, raise.Encode()));
+        if (answer.Failure is { } failure)
+        {
+            throw new ReadUnavailableException($"nothing was applied: the revision could not be raised ({failure.Code})");
+        }
     }
 }

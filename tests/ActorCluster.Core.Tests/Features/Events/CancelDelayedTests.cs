@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Tests.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;
@@ -28,7 +29,7 @@ public sealed class CancelDelayedTests
                     waiting.Add((bus.Now + delayMs, key, type));
                     break;
                 case < 30:
-                    bus.Do(CancelDelayed.Decode(new CancelDelayed("t", key, type).Encode()));
+                    bus.Do(CancelDelayed.Decode(RetiredParts.Encode(new CancelDelayed("t", key, type))));
                     waiting.RemoveAll(each => each.Key == key && (type == "" || each.Type == type));
                     break;
                 case < 38:

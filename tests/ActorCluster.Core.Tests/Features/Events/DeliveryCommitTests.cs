@@ -3,6 +3,7 @@ using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Tests.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;
@@ -96,7 +97,7 @@ public sealed class DeliveryCommitTests
         var received = (Received)_bus.Do(new ReceiveEvents("t", "g", member, 1));
         _bus.Take(member);
         var delivery = new RequireDelivery("t", "g", member, received.Generation, 1, received.Events.Single().Delivery);
-        return ChangeCoding.DecodeDelivery(ChangeCoding.Encode(delivery));
+        return ChangeCoding.DecodeDelivery(RetiredParts.Encode(delivery));
     }
 
     private ApplyResult Commit(RequireDelivery delivery, long expectedVersion = KeyVersionCheck.Any) => _bus.Try(

@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Tests.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;
@@ -163,7 +164,7 @@ public sealed class StreamTests
     {
         _bus.Agree();
         _bus.Do(Append("k", 0, "a"));
-        var condition = RequireStreamVersion.Decode(new RequireStreamVersion("t", "k", 1).Encode());
+        var condition = RequireStreamVersion.Decode(RetiredParts.Encode(new RequireStreamVersion("t", "k", 1)));
         Operation[] Commit(string id) => [new RequireKeys([]), condition, new Publish("other", [EventBus.EventOf("", id)])];
         Assert.Null(_bus.Try(Commit("first")).Rejection);
 

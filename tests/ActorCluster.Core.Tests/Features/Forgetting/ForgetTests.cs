@@ -8,6 +8,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.StateMachine.Archiving;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Tests.TestSupport;
 using ActorCluster.Core.Tests.Timelines;
 using ActorCluster.Core.Tests.Workflows;
 using ActorCluster.Core.Workflows;
@@ -291,7 +292,7 @@ public sealed class ForgetTests
 
     private StreamForgotten Forget(string key, params string[] workflowIds)
     {
-        var result = _rig.Apply(new RequireKeys([]), ForgetStream.Decode(new ForgetStream("people", key, workflowIds).Encode()));
+        var result = _rig.Apply(new RequireKeys([]), ForgetStream.Decode(RetiredParts.Encode(new ForgetStream("people", key, workflowIds))));
         Assert.Null(result.Rejection);
         return (StreamForgotten)result.Results[1];
     }

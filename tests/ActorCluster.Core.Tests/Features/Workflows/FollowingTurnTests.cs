@@ -92,7 +92,6 @@ public sealed class FollowingTurnTests
 
         Assert.Equal(conditions, ((Format11Commit)decoded.Events[0].Commit!).StreamConditions);
         Assert.Equal([End()], decoded.TurnAfterCommit!);
-        Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(cached with { TurnAfterCommit = null }));
         Assert.Equal(LogKind.ShortDecisions, WorkflowCoding.KindOf(Following(decision, End())));
     }
 

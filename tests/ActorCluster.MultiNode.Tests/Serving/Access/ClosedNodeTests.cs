@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
-using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Oidc;
 using ActorCluster.Settings;
@@ -59,17 +58,16 @@ public sealed class ClosedNodeTests : IDisposable
         Assert.Contains("single sign-on", (await Assert.ThrowsAnyAsync<ActorClusterException>(() => own.Auth.DisableAsync())).Message);
     }
 
-    [Fact]
-    public async Task A_logout_revokes_only_its_own_token_once_the_format_is_agreed_and_also_after_a_restart()
+    [Theory]
+    [InlineData("off")]
+    [InlineData("on")]
+    public async Task A_logout_revokes_only_its_own_token_also_after_a_restart(string hold)
     {
-        await using var node = await ServedNode.AloneAsync("actorcluster.hold-log-format = on\nactorcluster.snapshot.entries = 1");
+        await using var node = await ServedNode.AloneAsync($"actorcluster.hold-log-format = {hold}\nactorcluster.snapshot.entries = 1");
         await node.Node.EnableAuthAsync();
-        var (first, second) = (node.Node.TokenOf("root"), node.Node.TokenOf("root"));
-        Assert.False(await LogOutAsync(node, first));
+        var first = node.Node.TokenOf("root");
+        var second = node.Node.TokenOf("root");
 
-        await node.StopAsync();
-        await node.StartAsync("actorcluster.hold-log-format = off");
-        await Eventually.HoldsAsync("the format is agreed", () => node.Node.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
         Assert.True(await LogOutAsync(node, first));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(node, "/v1/topics", first));
 

@@ -39,7 +39,6 @@ public sealed class SecureStartTests : IAsyncLifetime
         var password = PasswordIn(await SucceedAsync("init", "--config", Config, "--data", _node.Folder));
         await _node.StartAsync();
         await AssertClosedAsync(password);
-        await Eventually.HoldsAsync("logouts count", () => _node.Node.Replica.Formats.HasAgreedOn(Core.Formats.LogFormat.Known));
         await using var root = ClientOf(password);
         Assert.Equal("+metrics", $"{Assert.Single(await root.Auth.GetPermissionsAsync("metrics")).Key}");
         Assert.Contains("insecure", (await Assert.ThrowsAnyAsync<ActorClusterException>(() => root.Auth.DisableAsync())).Message);

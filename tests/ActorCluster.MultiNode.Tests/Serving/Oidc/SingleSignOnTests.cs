@@ -255,7 +255,6 @@ public sealed class SingleSignOnTests(Chromium browser) : IClassFixture<Chromium
             await node.StartAsync();
             await Eventually.HoldsAsync("root exists", () => node.Node.Replica.View.Auth.Stored.IsEnabled);
             await node.Node.AddUserAsync("shop", TestUsers.Permission("readwrite shop/*"));
-            await Eventually.HoldsAsync("logouts count", () => node.Node.Replica.Formats.HasAgreedOn(Core.Formats.LogFormat.Known));
             var dashboard = $"https://{node.Http}/ui";
             await _provider.StartAsync(dashboard);
 

@@ -1,26 +1,19 @@
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Client.Messages;
-using ActorCluster.Client.Wire;
 using ActorCluster.Core.Formats;
 using ActorCluster.Spaces;
 using Xunit;
-using WireJson = ActorCluster.Client.Values.Json;
 
 namespace ActorCluster.Tests.Events;
 
-/// <summary>A commit enters the log as its message from format 12 on, and has the same effect as the entries of format 11.</summary>
+/// <summary>A commit enters the log as its message, also under a hold.</summary>
 public sealed class CommitFormatTests : IAsyncLifetime
 {
     private readonly string _saga = Path.GetTempFileName();
     private EventNode _node = null!;
 
-    public async Task InitializeAsync()
-    {
-        await File.WriteAllTextAsync(_saga, """{"name": "wait", "topic": "sagas", "steps": [{"name": "w", "signal": "go"}]}""");
-        _node = new() { MoreSettings = $"sagas.definitions = [{JsonSerializer.Serialize(_saga)}]" };
-        await _node.InitializeAsync();
-    }
+    public Task InitializeAsync() =>
+        File.WriteAllTextAsync(_saga, """{"name": "wait", "topic": "sagas", "steps": [{"name": "w", "signal": "go"}]}""");
 
     public async Task DisposeAsync()
     {
@@ -29,51 +22,36 @@ public sealed class CommitFormatTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("default")]
-    [InlineData("tenant")]
-    public async Task Each_space_writes_the_earlier_entries_until_the_cluster_has_agreed(string space)
+    [InlineData("default", "off")]
+    [InlineData("tenant", "off")]
+    [InlineData("default", "on")]
+    [InlineData("tenant", "on")]
+    public async Task The_first_commit_of_a_space_is_one_message_in_the_format_of_its_cluster(string space, string hold)
     {
+        await StartAsync($"hold-log-format = {hold}");
         await _node.Client.Spaces.CreateAsync("tenant");
         var cluster = _node.Client.InSpace(space);
 
-        await cluster.CommitAsync(new AtomicCommit().Put("before", "1").Publish("t", NewEvent.Of("e", "k", 1)));
-        Assert.DoesNotContain(LogKind.Commit, await KindsAsync(space));
-        Assert.False(await HasAgreedAsync(space));
-        await AgreeAsync();
-        await cluster.CommitAsync(new AtomicCommit().Put("after", "1").Publish("t", NewEvent.Of("e", "k", 2)));
+        await cluster.CommitAsync(new AtomicCommit().Put("key", "1").Publish("t", NewEvent.Of("e", "k", 1)));
 
-        Assert.Contains(LogKind.Commit, await KindsAsync(space));
-        Assert.True(await HasAgreedAsync(space));
-        Assert.Equal(2, await cluster.Topics.ReadAsync("t").CountAsync());
+        var kinds = await KindsAsync(space);
+        Assert.Equal(LogFormat.AgreementOn(hold == "on" ? LogFormat.Minimum : LogFormat.Known), kinds[0]);
+        Assert.Contains(LogKind.Commit, kinds);
+        Assert.Equal(hold == "off", kinds.Contains(LogFormat.AgreementOn(LogFormat.Known)));
     }
 
     [Fact]
-    public async Task A_named_space_of_format_11_follows_the_cluster_with_any_write()
+    public async Task A_commit_with_every_part_is_applied_once_and_its_repeat_is_recognized()
     {
-        await _node.Client.Spaces.CreateAsync("tenant");
-        await _node.Client.InSpace("tenant").CommitAsync(new AtomicCommit().Publish("t", NewEvent.Of("e", "k", 1)));
-        await AgreeAsync();
-
-        await _node.Client.InSpace("tenant").Keys.PutAsync("key", "value");
-
-        Assert.True(await HasAgreedAsync("tenant"));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_commit_with_every_part_is_applied_once_and_its_repeat_after_the_agreement_is_recognized(bool isAgreed)
-    {
+        await StartAsync();
         var cluster = _node.Client;
         await cluster.CommitAsync(new AtomicCommit().Put("old", "1").StartWorkflow("w", id: "a").StartWorkflow("w", id: "b"));
         await cluster.AppendUncheckedAsync("people", "gone", 0, [NewEvent.Of("e", "gone", 1)]);
-        await (isAgreed ? AgreeAsync() : Task.CompletedTask);
         var commit = new AtomicCommit().IfExists("old").Delete("old").Put("new", "2").CancelDelayed("t", "k").Forget("people", "gone")
             .StartSaga("wait", id: "s").StartWorkflow("w", id: "c").RaiseEvent("a", "go").CancelWorkflow("b")
             .Publish("t", NewEvent.Of("e", "k", 1) with { MessageId = "once" });
 
         var first = await cluster.CommitAsync(commit);
-        await AgreeAsync();
         var repeat = await cluster.CommitAsync(commit);
 
         Assert.Equal((false, true), (first.IsRepeat, repeat.IsRepeat));
@@ -84,16 +62,19 @@ public sealed class CommitFormatTests : IAsyncLifetime
         await _node.CallAsync(200, "GET /v1/workflows/c");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_commit_that_announces_its_saga_itself_gets_no_second_event(bool isAgreed)
+    [Fact]
+    public async Task A_commit_that_announces_its_saga_itself_gets_no_second_event_and_keeps_its_other_parts()
     {
-        await (isAgreed ? AgreeAsync() : Task.CompletedTask);
+        await StartAsync();
+        var commit = new AtomicCommit().Put("key", "1").StartSaga("wait", id: "s").StartWorkflow("w", id: "c")
+            .Publish("t", NewEvent.Of("e", "k", 1), NewEvent.Of("e", "k", 2)).Publish("sagas", NewEvent.Of("saga.started", "s", 1));
 
-        await _node.Client.CommitAsync(new AtomicCommit().StartSaga("wait", id: "s").Publish("sagas", NewEvent.Of("saga.started", "s", 1)));
+        var result = await _node.Client.CommitAsync(commit);
 
+        Assert.Equal([2, 1], result.Batches.Select(batch => batch.LastOffset));
         Assert.Equal(1, await _node.Client.Topics.ReadAsync("sagas").CountAsync());
+        Assert.NotNull(await _node.Client.Keys.GetAsync("key"));
+        await _node.CallAsync(200, "GET /v1/workflows/c");
     }
 
     [Theory]
@@ -101,13 +82,19 @@ public sealed class CommitFormatTests : IAsyncLifetime
     [InlineData(1)]
     public async Task Each_condition_of_a_message_counts(int falseOne)
     {
-        await AgreeAsync();
+        await StartAsync();
         await _node.Client.Keys.PutAsync($"key{falseOne}", "1");
         var commit = new AtomicCommit().IfMissing("key0").IfMissing("key1").Put("written", "1");
 
         var failure = await Assert.ThrowsAsync<ActorClusterException>(() => _node.Client.CommitAsync(commit));
 
         Assert.Equal(ErrorCodes.Conflict, failure.Code);
+    }
+
+    private Task StartAsync(string settings = "")
+    {
+        _node = new() { MoreSettings = $"sagas.definitions = [{JsonSerializer.Serialize(_saga)}]\n{settings}" };
+        return _node.InitializeAsync();
     }
 
     private async Task<T> InReplicaAsync<T>(string space, Func<Replica, Task<T>> read)
@@ -122,28 +109,9 @@ public sealed class CommitFormatTests : IAsyncLifetime
         return await read(use.Replica);
     }
 
-    private Task<bool> HasAgreedAsync(string space) =>
-        InReplicaAsync(space, replica => Task.FromResult(replica.Formats.HasAgreedOn(LogFormat.Known)));
-
-    private Task AgreeAsync() => _node.Client.Calls.SendAsync(
-        new(HttpMethod.Put, FormatStatus.Path, WireJson.Lenient(new FormatRequest("shop", LogFormat.Known))), Repetition.Read, default);
-
-    /// <summary>Null while the member is suspended.</summary>
-    private static async Task<Core.Raft.Log.EntryPage?> TryReadLogAsync(Replica replica)
-    {
-        try
-        {
-            return await replica.Log.Committed.ReadAsync(new(0), default);
-        }
-        catch (IOException suspended) when (suspended.Message.Contains("has not reached entry 0", StringComparison.Ordinal))
-        {
-            return null;
-        }
-    }
-
     private async Task<List<int>> KindsAsync(string space) =>
     [
-        .. from entry in (await Eventually.GetAsync("the log can be read", () => InReplicaAsync(space, TryReadLogAsync))).Entries
+        .. from entry in (await InReplicaAsync(space, replica => replica.Log.Committed.ReadAsync(new(0), default)))!.Entries
            where entry.Kind == Core.Raft.EntryKind.Command
            from operation in Admitted.Of(entry.Payload).Operations
            select operation.Kind.Number,

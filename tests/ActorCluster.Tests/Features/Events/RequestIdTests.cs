@@ -1,9 +1,12 @@
 using System.Text.Json;
+using ActorCluster.Backups;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Machine;
 using ActorCluster.Hosting;
+using ActorCluster.Spaces;
 using ActorCluster.Testing;
 using Xunit;
 
@@ -17,14 +20,14 @@ public sealed class RequestIdTests : IDisposable
     public void Dispose() => File.Delete(_saga);
 
     [Theory]
-    [InlineData("", 3, false)]
-    [InlineData("", 25_000, true)]
-    [InlineData("hold-log-format = on", 25_000, false)]
-    public Task An_id_from_before_the_agreement_counts_and_a_long_stream_is_indexed(string settings, int count, bool isIndexed) =>
+    [InlineData("", 3)]
+    [InlineData("", 25_000)]
+    [InlineData("hold-log-format = on", 3)]
+    public Task An_id_from_before_the_index_counts_and_its_stream_is_indexed(string settings, int count) =>
         WithNodeAsync(settings, async node =>
         {
-            await AppendEarlierAsync(node, count);
-            var counters = node.Client.Streams.Of<Counter>();
+            var counters = (await RestoreEarlierAsync(node, count)).Streams.Of<Counter>();
+            Assert.Equal(count, await MissingThroughAsync(node));
 
             foreach (var id in new[] { 0, count / 2, count - 1, count, count, 0 })
             {
@@ -32,18 +35,17 @@ public sealed class RequestIdTests : IDisposable
             }
 
             Assert.Equal(new(count + 1), (await counters.LoadAsync("k")).State);
-            Assert.Equal(isIndexed, node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
-            Assert.Equal(isIndexed ? 0 : count + 1, await MissingThroughAsync(node));
+            Assert.Equal(0, await MissingThroughAsync(node));
         });
 
     [Fact]
     public Task A_forgetting_keeps_the_ids_that_the_index_has_and_those_that_it_lacks() => WithNodeAsync("", async node =>
     {
-        await AppendEarlierAsync(node, 1500);
-        await node.Client.CommitAsync("agree", new AtomicCommit().Put("k", ""));
-        await node.Client.CommitAsync(new AtomicCommit().Publish(new EventBatch("counters", [WithId(1500)]) { IsUnchecked = true }));
+        var space = await RestoreEarlierAsync(node, 1500);
+        var later = NewEvent.For("k", new Counted()) with { Headers = HeadersOf(1500) };
+        await space.CommitAsync(new AtomicCommit().Publish(new EventBatch("counters", [later]) { IsUnchecked = true }));
         Assert.Equal(1500, await MissingThroughAsync(node));
-        var counters = node.Client.Streams.Of<Counter>();
+        var counters = space.Streams.Of<Counter>();
 
         await counters.ForgetAsync("k");
 
@@ -136,25 +138,38 @@ public sealed class RequestIdTests : IDisposable
         return $"sagas.definitions = [{JsonSerializer.Serialize(_saga)}]";
     }
 
-    private static NewEvent WithId(int id) =>
-        NewEvent.For("k", new Counted()) with { Headers = new Dictionary<string, string> { ["actorcluster-request"] = $"{id}" } };
+    private static Dictionary<string, string> HeadersOf(int id) => new() { ["actorcluster-request"] = $"{id}" };
 
-    /// <summary>Appends events as release 0.11 did for updates with the IDs from 0 on.</summary>
-    private static async Task AppendEarlierAsync(EventNode node, int count)
+    /// <summary>Restores a space whose events were appended in format 11, by updates with the IDs from 0 on.</summary>
+    private static async Task<IActorCluster> RestoreEarlierAsync(EventNode node, int count)
     {
+        var state = new ReplicatedState();
+        Apply(new AgreeOnFormat(LogFormat.DeclaredOutcomes));
         foreach (var ids in Enumerable.Range(0, count).Chunk(1000))
         {
-            await node.Client.CommitAsync(new AtomicCommit().Publish(new EventBatch("counters", [.. ids.Select(WithId)])
-            {
-                ExpectedVersions = new Dictionary<string, long> { ["k"] = ids[0] },
-            }));
+            var events = ids.Select(id => new Core.Events.NewEvent(nameof(Counted), "k", "{}"u8.ToArray()) { Headers = HeadersOf(id) });
+            Apply(new Core.Events.Publish("counters", [.. events]) { ExpectedVersions = [new("k", ids[0])] });
+        }
+
+        using var backup = new MemoryStream();
+        await BackupWriter.WriteAsync(state, bytes => backup.WriteAsync(bytes).AsTask());
+        backup.Position = 0;
+        await node.Client.Spaces.RestoreAsync("earlier", backup, new() { FromSpace = "default", Paused = false });
+        return node.Client.InSpace("earlier");
+
+        void Apply(Core.Operation operation)
+        {
+            var command = new Command(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), [operation]);
+            Assert.Null(state.Apply(new(new(1), state.Applied.Index.Next), command).Rejection);
         }
     }
 
     private static async Task<long> MissingThroughAsync(EventNode node)
     {
+        var local = node.Node.Replica.Node;
+        using var use = await local.SpaceAccess.UseAsync(local.HostedSpaces.All.Single());
         var query = new StreamQuery("counters", "k", MaxEvents: 1, MaxBytes: 1) { Requests = ["any"] };
-        return ((StreamPage)(await node.Node.Replica.ReadAsync(query, Consistency.Linearizable, default)).Result!).RequestsMissingThrough;
+        return ((StreamPage)(await use.Replica.ReadAsync(query, Consistency.Linearizable, default)).Result!).RequestsMissingThrough;
     }
 
     private static async Task WithNodeAsync(string settings, Func<EventNode, Task> test)

@@ -84,7 +84,7 @@ public sealed class PositionReporterTests(PostgresServer server)
 
     private static async Task<long> KeptAfterReportAsync(ModelBench bench, SteppedNode node)
     {
-        await new PositionReporter(node.Parts).ReportAsync(isAgreed: true);
+        await new PositionReporter(node.Parts).ReportAsync();
         return ((TopicStatuses)bench.State.Ask(new TopicStatusQuery("t")).Result!).Topics[0].Events;
     }
 }

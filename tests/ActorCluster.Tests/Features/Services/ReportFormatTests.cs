@@ -13,14 +13,16 @@ public sealed class ReportFormatTests : ServiceHosts
     [Fact]
     public async Task An_earlier_service_is_accepted_and_a_later_one_declares_its_least_number()
     {
-        var earlier = new InstanceReport("running", "1", "0.11.0", "0.10", [new("worker", "w")], 30_000);
+        var earlier = new InstanceReport("running", "1", "0.12.0", [new("worker", "w")], 30_000) { Defaults = "0.11" };
         var request = new ApiRequest(HttpMethod.Put, $"{ServiceList.Path}/orders/instances/earlier", WireJson.Lenient(earlier));
-        var accepted = await Cluster.Calls.SendAsync(request, Repetition.Read, default);
-        Assert.Equal(11, accepted.Read<InstanceAccepted>().Format);
+        await Cluster.Calls.SendAsync(request, Repetition.Read, default);
 
         await StartAsync("orders", _ => { }, service => service.MinInstances = 3);
 
         var board = Node.Node.Replica.ServiceBoard;
         await Eventually.HoldsAsync("the node knows the number", () => board.All is [{ MinInstances: 3, Instances.Count: 2 }]);
+
+        // Nodes of the previous release refuse a report without this field.
+        Assert.All(board.All[0].Instances, instance => Assert.Equal("0.11", instance.Report.Defaults));
     }
 }

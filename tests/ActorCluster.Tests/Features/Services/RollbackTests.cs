@@ -4,8 +4,8 @@ using ActorCluster.Client.Hosting.Checks;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core;
 using ActorCluster.Core.Formats;
-using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Hosting;
 using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Events;
@@ -20,12 +20,12 @@ using WireJson = ActorCluster.Client.Values.Json;
 
 namespace ActorCluster.Tests.Services;
 
-/// <summary>The previous release can open the data until a service of this release runs.</summary>
+/// <summary>The previous release can open the data until a service of this release runs, unless the cluster is new.</summary>
 public sealed class RollbackTests : IAsyncLifetime
 {
-    private const string Held = "the setting hold-log-format of n1 holds the data at format 11";
-    private const string Open = "The data has log format 11, and can return to release 0.11.";
-    private const string Refusal = "this service needs nodes of release 0.12 or later: update the nodes first";
+    private const string Held = "the setting hold-log-format of n1 holds the data at format 12";
+    private const string Open = "The data has log format 12, and can return to release 0.12.";
+    private const string Refusal = "this service needs nodes of release 0.13 or later: update the nodes first";
 
     private readonly List<EventNode> _nodes = [];
     private readonly List<IHost> _hosts = [];
@@ -39,6 +39,27 @@ public sealed class RollbackTests : IAsyncLifetime
     {
         _hosts.ForEach(host => host.Dispose());
         await Task.WhenAll(_nodes.Select(node => node.DisposeAsync()));
+    }
+
+    [Fact]
+    public async Task A_new_cluster_has_the_latest_format_before_any_command_and_no_record_of_it()
+    {
+        var node = new EventNode();
+        await node.InitializeAsync();
+        _nodes.Add(node);
+
+        await Eventually.HoldsAsync("the members have agreed", () => node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
+
+        Assert.DoesNotContain(await node.Node.Replica.AuditAsync(), record => record.Change.Action == "cluster.format");
+    }
+
+    [Fact]
+    public async Task A_new_cluster_has_the_latest_format_although_a_founder_fails_at_once()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        await cluster.KillAsync(cluster.Nodes[2]);
+
+        await Eventually.HoldsAsync("the members have agreed", () => cluster.Nodes[0].Replica.Formats.HasAgreedOn(LogFormat.Known));
     }
 
     /// <summary>Extend the program when a change touches what a program of the previous release does.</summary>
@@ -57,7 +78,7 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Under_a_hold_a_step_that_starts_a_workflow_is_retried_and_changes_nothing()
+    public async Task Under_a_hold_a_step_can_start_a_workflow()
     {
         var node = await StartNodeAsync("hold-log-format = on");
         var host = Build(node, hasWorker: true);
@@ -66,8 +87,8 @@ public sealed class RollbackTests : IAsyncLifetime
 
         await workflows.ScheduleNewOrchestrationInstanceAsync("starting");
 
-        await Eventually.HoldsAsync("it is a problem", () => node.Node.Replica.WorkflowHealth.CountOf(WaitProblem.Retrying) == 1);
-        Assert.Null(await node.Client.Keys.GetAsync("started"));
+        await Eventually.HoldsAsync("the step is committed", async () => await node.Client.Keys.GetAsync("started") is not null);
+        Assert.False(node.Node.Replica.Formats.HasAgreedOn(LogFormat.Known));
     }
 
     [Fact]
@@ -90,13 +111,13 @@ public sealed class RollbackTests : IAsyncLifetime
 
         await Build(node, hasWorker).StartAsync();
 
-        Assert.Equal("The data has log format 12, and cannot return to a release before 0.12.", (await StatusOfAsync(node)).Describe());
+        Assert.Equal("The data has log format 13, and cannot return to a release before 0.13.", (await StatusOfAsync(node)).Describe());
         var record = Assert.Single(await node.Node.Replica.StoredAuditAsync(), each => each.Change.Action == "cluster.format");
-        Assert.Equal(("service desk", "format=12", "127.0.0.1"), (record.Change.Target, record.Change.Details, record.Caller.Address));
+        Assert.Equal(("service desk", "format=13", "127.0.0.1"), (record.Change.Target, record.Change.Details, record.Caller.Address));
     }
 
     [Theory]
-    [InlineData(200, """{"format": 11, "latest": 11, "heldBy": [], "waitsFor": []}""")]
+    [InlineData(200, """{"format": 12, "latest": 12, "heldBy": [], "waitsFor": []}""")]
     [InlineData(404, """{"error": "there is no route", "code": "not_found"}""")]
     public async Task A_service_refuses_a_node_of_an_earlier_release_before_it_writes(int status, string response)
     {
@@ -147,7 +168,8 @@ public sealed class RollbackTests : IAsyncLifetime
     [Fact]
     public async Task A_service_is_healthy_without_a_member_that_has_never_answered_and_gets_its_format_once_that_is_back()
     {
-        await using var cluster = await LocalCluster.StartAsync("");
+        NodeId[] members = [new("n1"), new("n2"), new("n3")];
+        await using var cluster = await LocalCluster.OpenAsync(await CreateInPreviousFormatAsync(members), members, "");
         await cluster.KillAsync(cluster.Nodes[2]);
         await cluster.KillAsync(cluster.Nodes[0]);
         await cluster.StartNodesAsync([new("n1")]);
@@ -175,16 +197,16 @@ public sealed class RollbackTests : IAsyncLifetime
     public async Task A_space_passes_its_format_to_the_cluster_that_restores_it()
     {
         var (source, open, held) = (await StartNodeAsync(), await StartNodeAsync(), await StartNodeAsync("hold-log-format = on"));
-        await Build(source, hasWorker: true).StartAsync();
         await source.Client.Spaces.CreateAsync("idle");
+        await Build(source, hasWorker: true).StartAsync();
         var backup = (await BackUpAsync(source)).ToArray();
 
         await RestoreAsync(held, "idle", from: "idle");
         var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => RestoreAsync(held, "used", from: "default"));
         await RestoreAsync(open, "used", from: "default");
 
-        Assert.EndsWith($"space 'used' is not restored: this needs log format 12, but {Held}", refusal.Message);
-        Assert.Equal((11, 12), ((await StatusOfAsync(held)).Format, (await StatusOfAsync(open)).Format));
+        Assert.EndsWith($"space 'used' is not restored: this needs log format 13, but {Held}", refusal.Message);
+        Assert.Equal((12, 13), ((await StatusOfAsync(held)).Format, (await StatusOfAsync(open)).Format));
         var trail = await open.Node.Replica.StoredAuditAsync();
         Assert.Contains(trail, each => each.Change.Text() == "cluster.format the restore of space used");
 
@@ -197,12 +219,12 @@ public sealed class RollbackTests : IAsyncLifetime
     [InlineData("hold-log-format = on", false)]
     public async Task A_check_says_so_beforehand_and_changes_nothing(string settings, bool hasNote)
     {
-        const string Note = "note    this build moves the data to log format 12 at its start: no node can return to 0.11";
+        const string Note = "note    this build moves the data to log format 13 at its start: no node can return to 0.12";
         var node = await StartNodeAsync(settings);
 
         var (code, output) = await CheckAsync(Build(node, hasWorker: true));
 
-        Assert.Equal((0, hasNote, 11), (code, output.Contains(Note), (await StatusOfAsync(node)).Format));
+        Assert.Equal((0, hasNote, 12), (code, output.Contains(Note), (await StatusOfAsync(node)).Format));
     }
 
     [Fact]
@@ -212,6 +234,20 @@ public sealed class RollbackTests : IAsyncLifetime
         await Build(node, hasWorker: false).StartAsync();
 
         Assert.DoesNotContain("log format", (await CheckAsync(Build(node, hasWorker: true))).Output);
+    }
+
+    /// <returns>The folder of the stopped nodes.</returns>
+    private static async Task<string> CreateInPreviousFormatAsync(NodeId[] members)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        var held = await LocalCluster.OpenAsync(folder, members, "hold-log-format = on");
+        await Eventually.HoldsAsync("the members have agreed", () => held.Nodes.All(node => node.Replica.Formats.HasAgreement));
+        foreach (var node in held.Nodes)
+        {
+            await held.KillAsync(node);
+        }
+
+        return folder;
     }
 
     private static async Task<(int Code, string Output)> CheckAsync(IHost host)
@@ -283,9 +319,10 @@ public sealed class RollbackTests : IAsyncLifetime
         await host.StopAsync();
     }
 
+    /// <summary>Starts a node whose data has the format of the previous release.</summary>
     private async Task<EventNode> StartNodeAsync(string settings = "")
     {
-        var node = new EventNode { MoreSettings = settings };
+        var node = new EventNode { MoreSettings = settings, Folder = await CreateInPreviousFormatAsync([new("n1")]) };
         await node.InitializeAsync();
         _nodes.Add(node);
         return node;

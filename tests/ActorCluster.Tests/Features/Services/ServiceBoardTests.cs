@@ -126,7 +126,7 @@ public sealed class ServiceBoardTests
         Run(seconds: 12, "a");
         Assert.Empty(Warnings);
 
-        void Stop(string id) => _board.Add(new(Orders, id, new("stopped", "1", "0.11.0", "0.11", [])));
+        void Stop(string id) => _board.Add(new(Orders, id, new("stopped", "1", "0.11.0", [])));
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class ServiceBoardTests
     public void A_stopped_instance_leaves_at_once()
     {
         Report("a");
-        _board.Add(new(Orders, "a", new("stopped", "1", "0.10.0", "0.10", [])));
+        _board.Add(new(Orders, "a", new("stopped", "1", "0.10.0", [])));
 
         Assert.Empty(_board.InstancesOf(Orders));
     }
@@ -191,7 +191,7 @@ public sealed class ServiceBoardTests
         var small = new ServiceBoard(maxBytes: 5000);
         foreach (var id in (string[])["a", "b", "c"])
         {
-            small.Add(new(Orders, id, new("running", "1", "0.10.0", "0.10", [])));
+            small.Add(new(Orders, id, new("running", "1", "0.10.0", [])));
             small.Pass(1000);
         }
 
@@ -207,12 +207,12 @@ public sealed class ServiceBoardTests
         for (var second = 0; second < seconds; second += 2)
         {
             _board.Pass(2000);
-            Array.ForEach(instances, id => _board.Add(new(Orders, id, new("running", "1", "0.11.0", "0.11", [], 30_000, MinInstances: 2))));
+            Array.ForEach(instances, id => _board.Add(new(Orders, id, new("running", "1", "0.11.0", [], 30_000, MinInstances: 2))));
         }
     }
 
     private void Report(string id, params PartReport[] parts) =>
-        _board.Add(new(Orders, id, new("running", "1", "0.10.0", "0.10", parts, SilenceTimeoutMs: 30_000)));
+        _board.Add(new(Orders, id, new("running", "1", "0.10.0", parts, SilenceTimeoutMs: 30_000)));
 
     private sealed class SteppedTime : TimeProvider
     {

@@ -2,7 +2,6 @@ using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Commits;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Workflows;
@@ -37,8 +36,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
         _hub = new(service, _bench.View, _ => null);
         _instances = new(service, _bench.Gate);
-        var formats = new FormatGate(new FakePeers((_, _) => null!), () => LogFormat.Known, () => Task.CompletedTask, _ => null!);
-        var commits = new StepCommits(new(settings.Requests, service), _bench.Gate, _bench, capacity, formats);
+        var commits = new StepCommits(new(settings.Requests, service), _bench.Gate, _bench, capacity);
         _responses = new(new(service), commits, _bench.Gate);
         _workers = new(service, _responses);
         _api = new(_bench, service);

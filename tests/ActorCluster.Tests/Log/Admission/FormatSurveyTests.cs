@@ -6,11 +6,14 @@ namespace ActorCluster.Tests.StateMachine;
 
 public sealed class FormatSurveyTests
 {
-    [Fact]
-    public async Task A_node_stops_and_names_a_running_member_whose_release_is_too_old()
+    [Theory]
+    [InlineData(LogFormat.Minimum - 1, false)]
+    [InlineData(LogFormat.Minimum, true)]
+    public async Task A_node_stops_and_names_a_running_member_that_keeps_the_data_below_the_minimum(int release, bool holds)
     {
         await using var cluster = await LocalCluster.StartAsync("");
-        var replica = cluster.Nodes[0].Replica;
+        var leader = await cluster.LeaderAsync();
+        var replica = cluster.Nodes.First(node => node != leader).Replica;
         Dictionary<string, Abilities> running = new() { ["n2"] = new(LogFormat.Minimum, 0) };
         var gate = new FormatGate(
             new FakePeers((member, _) => running.GetValueOrDefault(member), "n2", "n3"),
@@ -22,9 +25,9 @@ public sealed class FormatSurveyTests
         await survey.RunAsync(default);
         Assert.Null(replica.Fault.Failure);
 
-        running["n3"] = new(LogFormat.Minimum - 1, 0);
+        running["n3"] = new(release, 0) { HoldsFormat = holds };
         await survey.RunAsync(default);
         Assert.Equal(NodeFailureKind.NotAdmitted, replica.Fault.Failure!.Kind);
-        Assert.Contains("runs at n3: upgrade every node", replica.Fault.Failure.What);
+        Assert.Contains("hold-log-format of n3 keeps the data below it", replica.Fault.Failure.What);
     }
 }

@@ -59,7 +59,7 @@ public sealed class JournalRepairTests
         DamagedSegment.Truncate(JournalOf(Names[0]), Values[1]);
         await cluster.AcceptLossAsync(Names[0]);
         await cluster.StartNodesAsync(Names[..1]);
-        Assert.True(Warns(cluster.Nodes[0], "entries 4 to 5, which this node had acknowledged: those writes are lost"));
+        Assert.True(Warns(cluster.Nodes[0], "entries 5 to 6, which this node had acknowledged: those writes are lost"));
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class SqlJournalRepairTests
         await cluster.StartNodesAsync(Names[..1]);
 
         Assert.Equal(2, lines.Count(line => line.Contains("has lost its end")));
-        Assert.Matches("entries 5 to 6.*those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
+        Assert.Matches("entries 6 to 7.*those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
     }
 
     [Theory, Long]

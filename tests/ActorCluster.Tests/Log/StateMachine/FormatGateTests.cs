@@ -13,8 +13,6 @@ public sealed class FormatGateTests
     /// <summary>One empty operation of kind 1999.</summary>
     internal static readonly byte[] OfLaterRelease = Convert.FromHexString("1203FA7C00");
 
-    private static readonly Operation Actors = new() { Actors = new() };
-    private static readonly Operation LongTxn = WireOperations.Of(LogKind.LongTxn, []);
     private static readonly Operation KafkaChange = ActorCluster.Events.KafkaKinds.ToWire(new Core.Kafka.NewProducer());
     private static readonly Operation Latest = WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), []);
     private static readonly Operation Append = new() { Publish = new() { ExpectedLastOffset = 0 } };
@@ -25,16 +23,51 @@ public sealed class FormatGateTests
     private int _agreed;
     private bool _isCutOff;
     private bool _peerHolds;
+    private bool _isNew;
 
     public FormatGateTests() => _gate = GateOf(() => _agreed, cluster: null);
 
     [Fact]
-    public async Task The_agreement_precedes_the_first_command_that_needs_it()
+    public async Task The_agreement_precedes_the_first_command()
     {
         await SendAsync(new() { Publish = new() });
         await SendAsync(Append);
+        Assert.Equal(["agreement", "command", "command"], _log);
+    }
+
+    [Theory]
+    [InlineData(LogFormat.Known, false, LogFormat.Known)]
+    [InlineData(null, false, LogFormat.Known)]
+    [InlineData(LogFormat.Known, true, LogFormat.Minimum)]
+    [InlineData(LogFormat.Minimum, false, LogFormat.Minimum)]
+    public async Task A_new_cluster_begins_at_the_latest_format_unless_a_member_says_otherwise(int? format, bool holds, int expected)
+    {
+        _isNew = true;
+        _formatOfPeer = format;
+        _peerHolds = holds;
+        Assert.Equal(expected, (await _gate.ReadStatusAsync()).Format);
+
         await SendAsync(Append);
-        Assert.Equal(["command", "agreement", "command", "command"], _log);
+
+        Assert.Equal(["agreement", "command"], _log);
+        Assert.Equal(expected, _agreed);
+    }
+
+    [Theory]
+    [InlineData(LogFormat.Minimum - 1, true)]
+    [InlineData(LogFormat.Minimum, false)]
+    public async Task The_hold_of_a_member_of_the_previous_release_matters_only_while_the_cluster_has_its_format(int agreed, bool isRefused)
+    {
+        _formatOfPeer = LogFormat.Minimum;
+        _peerHolds = true;
+        _agreed = agreed;
+        var space = GateOf(() => LogFormat.Minimum - 1, _gate);
+        await _gate.SurveyAsync();
+        await space.SurveyAsync();
+
+        Assert.Equal(isRefused, _gate.Unsupported.Count > 0);
+        Assert.Equal(isRefused, space.Unsupported.Count > 0);
+        Assert.Equal(!isRefused, await space.CanUseAsync(LogFormat.Minimum, default));
     }
 
     [Theory]
@@ -64,14 +97,6 @@ public sealed class FormatGateTests
         Assert.Null((await SendAsync(KafkaChange)).Failure);
         Assert.Equal(["agreement", "command"], _log);
         Assert.Equal(LogFormat.Minimum, _agreed);
-    }
-
-    [Fact]
-    public async Task Commands_from_before_agreements_record_none()
-    {
-        await SendAsync(LongTxn);
-        await SendAsync(Actors);
-        Assert.Equal(["command", "command"], _log);
     }
 
     [Theory]
@@ -157,14 +182,16 @@ public sealed class FormatGateTests
     }
 
     [Fact]
-    public async Task A_space_takes_the_format_of_the_cluster_only_when_it_needs_it_also_while_a_member_is_down()
+    public async Task A_space_takes_the_format_of_the_cluster_with_its_next_command_also_while_a_member_is_down()
     {
         _formatOfPeer = null;
+        _agreed = LogFormat.Minimum;
         var space = GateOf(() => _agreed, GateOf(() => LogFormat.Known, cluster: null));
+        var command = Admitted.Of(CommandBytes.Of(Append));
 
-        Assert.True(await space.CanUseAsync(LogFormat.CheckedOutcomes, default));
+        Assert.True(await space.CanUseAsync(LogFormat.Minimum, default));
         Assert.Equal(LogFormat.Minimum, _agreed);
-        Assert.True(await space.CanUseAsync(LogFormat.Known, default));
+        Assert.Null(await space.AdmitAsync(command, default));
         Assert.Equal(LogFormat.Known, _agreed);
     }
 
@@ -210,6 +237,7 @@ public sealed class FormatGateTests
         })
     {
         Cluster = cluster,
+        IsNewCluster = () => _isNew && _log.Count == 0,
     };
 
     private Abilities? AbilitiesOfPeer() => _formatOfPeer is { } format ? new(format, 0) { HoldsFormat = _peerHolds } : null;

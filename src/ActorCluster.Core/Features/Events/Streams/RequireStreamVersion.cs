@@ -1,4 +1,3 @@
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
@@ -19,25 +18,9 @@ internal sealed record RequireStreamVersion(string Topic, string Key, long Versi
     /// </summary>
     public long? LastOffset { get; init; }
 
-    public int Kind => LastOffset is null ? LogKind.RequireStreamVersion : LogKind.RequireStreamEnd;
-
     public static RequireStreamVersion Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: false);
 
     public static RequireStreamVersion DecodeWithOffset(ReadOnlyMemory<byte> bytes) => Decode(bytes, hasOffset: true);
-
-    public ReadOnlyMemory<byte> Encode()
-    {
-        var writer = new RecordWriter();
-        writer.Text(Topic);
-        writer.Text(Key);
-        writer.Number(Version);
-        if (LastOffset is { } offset)
-        {
-            writer.Number(offset);
-        }
-
-        return writer.Written;
-    }
 
     public override Rejection? Check(RuleContext context) =>
         StreamOperation.Check(context, Topic, Key) ?? MismatchIn(context.Get<EventStore>().TopicOf(Topic).Keys);

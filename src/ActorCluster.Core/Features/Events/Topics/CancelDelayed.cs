@@ -17,15 +17,6 @@ internal sealed record CancelDelayed(string Topic, string Key, string Type) : Ru
         return reader.IsAtEnd ? decoded : throw new FormatException("a cancellation of delayed events has an unknown part");
     }
 
-    public ReadOnlyMemory<byte> Encode()
-    {
-        var writer = new RecordWriter();
-        writer.Text(Topic);
-        writer.Text(Key);
-        writer.Text(Type);
-        return writer.Written;
-    }
-
     public void Describe(RecordWriter effects)
     {
         effects.Octet(7);

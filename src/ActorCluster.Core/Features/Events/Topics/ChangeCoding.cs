@@ -45,14 +45,6 @@ internal static class ChangeCoding
         _ => change,
     });
 
-    public static ReadOnlyMemory<byte> Encode(RequireDelivery required)
-    {
-        var writer = new RecordWriter();
-        Array.ForEach([required.Topic, required.Group, required.Member], writer.Text);
-        writer.Numbers(required.Generation, required.Offset, required.Delivery);
-        return writer.Written;
-    }
-
     public static RequireDelivery DecodeDelivery(ReadOnlyMemory<byte> bytes) => Whole(bytes, (ref from) =>
         new RequireDelivery(from.Text(), from.Text(), from.Text(), from.Number(), from.Number(), (int)from.Number()));
 

@@ -15,22 +15,6 @@ internal sealed record Format11Commit(
 {
     public IReadOnlyList<RequireStreamVersion> StreamConditions { get; init; } = [];
 
-    /// <returns>Null if that format cannot hold one of the parts.</returns>
-    public static Format11Commit? Of(IReadOnlyList<Operation> parts)
-    {
-        if (!parts.All(part => part is RequireKeys or Txn or RequireStreamVersion or Publish))
-        {
-            return null;
-        }
-
-        var writes = parts.OfType<Txn>().SelectMany(txn => txn.Success).ToList();
-        var conditions = ((RequireKeys)parts[0]).Conditions;
-        return new(conditions, [.. writes.OfType<Put>()], [.. writes.OfType<DeleteRange>()], [.. parts.OfType<Publish>()])
-        {
-            StreamConditions = [.. parts.OfType<RequireStreamVersion>()],
-        };
-    }
-
     public override IReadOnlyList<Operation> PartsIn(INestedCommands commands) =>
     [
         new RequireKeys(Conditions), new Txn([], [.. Puts, .. Deletes], []) { MaxOperations = int.MaxValue }, .. StreamConditions,

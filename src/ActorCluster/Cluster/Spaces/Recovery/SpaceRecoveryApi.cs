@@ -14,9 +14,6 @@ namespace ActorCluster.Spaces.Recovery;
 /// <summary>The routes that restore and rebuild spaces.</summary>
 internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder rebuilder, SpaceReplies replies)
 {
-    /// <summary>The previous release's clients always send it.</summary>
-    private static readonly QueryParameter Bump = new("bumpRevision", typeof(long)) { Description = "Has no effect" };
-
     private static readonly QueryParameter Gone = new("gone", typeof(string))
     {
         Description = "Members that are stopped and not cut off, separated by commas. Needed if most of the space's nodes are silent",
@@ -29,7 +26,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
             {
                 Query =
                 [
-                    "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump, Gone,
+                    "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Gone,
                     new("writesPerSecond", typeof(long)), new("bytesPerSecond", typeof(long)),
                     new("paused", typeof(bool)) { Description = "Whether it begins paused. Default: true" },
                     new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
@@ -38,7 +35,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
         web.Strict("POST", "/v1/spaces/{space}/rebuild", api => api.RebuildAsync, Root, Audited.As("space.rebuild"),
             new("rebuildSpace", "Rebuilds a space that has lost its majority from a surviving replica", typeof(SpaceRebuild))
             {
-                Query = [new("dryRun", typeof(bool)) { Description = "true: only say what may be lost" }, Bump, Gone],
+                Query = [new("dryRun", typeof(bool)) { Description = "true: only say what may be lost" }, Gone],
             });
     }
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces.Recovery;
@@ -42,7 +41,7 @@ internal sealed class Survivor(Relay relay, NodeId node) : IDisposable
         try
         {
             var request = new RecordWriter();
-            request.Numbers((long)space.Layout.Group, RestoredState.ProvisionalRaise); // Only the previous release reads the raise.
+            request.Number((long)space.Layout.Group);
             await _call.SendAsync(request.Written);
             Remains = JsonSerializer.Deserialize<Remains>((await _call.RequireAsync(cancellation)).Span)!;
         }

@@ -53,7 +53,6 @@ internal sealed class TurnNotes(WorkflowService service, string header)
 
         var wire = HistoryEvents.ToWire(turn);
         wire.OrchestratorRequest.Properties[WorkerProtocol.TurnNote] = Value.ForString(note.ToByteString().ToBase64());
-        wire.OrchestratorRequest.Properties[WorkerProtocol.TypedCommits] = Value.ForBool(true);
         return wire;
     }
 }

@@ -41,7 +41,8 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
         var notes = call.RequestHeaders.GetValue(WorkerProtocol.TurnNote) is { } asked ? new TurnNotes(service, asked) : null;
         if (named is null)
         {
-            worker = worker with { Defaults = EarlierDefaults.OfUnnamedWorker(asksForNotes: notes is not null).Stored };
+            // A plain SDK names no service, and so no rules.
+            worker = worker with { Defaults = EarlierDefaults.Current.Stored };
         }
 
         var session = new WorkerSession(service, worker, limits, streamsHistory)

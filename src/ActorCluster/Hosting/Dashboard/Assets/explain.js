@@ -79,9 +79,8 @@ function branch({ item, effects }, traceAbove) {
 
 export const itemList = (items, attributes) => h('ol', { class: 'card causes', ...attributes }, treeOf(items).map(root => branch(root)));
 
-/** The chain of causes that ends with an instance. Null if a node of an earlier release holds its space, and lacks the route. */
-export const causesOf = id => get(path`v1/workflows/${id}/timeline`, { effects: false })
-  .catch(error => error.status === 404 ? null : Promise.reject(error));
+/** The chain of causes that ends with an instance. */
+export const causesOf = id => get(path`v1/workflows/${id}/timeline`, { effects: false });
 
 /** Names the nearest cause of an instance, with a link to its whole timeline. */
 export function startedBy(id, { items, isRestricted }) {

@@ -59,7 +59,7 @@ export const workflow = {
         'Duration': duration(end - began),
         'History': `${number(found.historyEvents)} events, ${bytes(found.historyBytes)}`,
         'Parent': found.parent ? link(visible(found.parent), 'workflow', { id: found.parent }) : undefined,
-        'Started by': causes ? startedBy(found.id, causes) : undefined,
+        'Started by': startedBy(found.id, causes),
       })),
       found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits),
         found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),

@@ -1,4 +1,3 @@
-using ActorCluster.Admission;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Legacy.Events;
 using ActorCluster.Events;
@@ -8,12 +7,10 @@ namespace ActorCluster.Legacy.Events;
 
 /// <summary>
 /// Finds request IDs in the events that a stream got before format 12, which the index lacks. It indexes what it reads, so a stream is
-/// searched once. Before the agreement, each request searches again, and only a long stream asks for the agreement.
+/// searched once.
 /// </summary>
-internal sealed class EarlierRequestSearch(IReplica replica, GroupCalls calls, FormatGate formats)
+internal sealed class EarlierRequestSearch(IReplica replica, GroupCalls calls)
 {
-    private const int LongStream = 1000;
-
     /// <param name="query">Has the stream and the IDs.</param>
     /// <param name="through">The last version to search.</param>
     /// <param name="mayWrite">Whether the caller may write the topic.</param>
@@ -21,7 +18,7 @@ internal sealed class EarlierRequestSearch(IReplica replica, GroupCalls calls, F
     public async Task<IEnumerable<string>> FindAsync(StreamQuery query, long through, bool mayWrite, CancellationToken cancellation)
     {
         var wanted = query.Requests.ToLookup(request => new Guid(StreamRequests.HashOf(query.Topic, query.Key, request)));
-        var indexes = mayWrite && (formats.IsLatestInUse || through > LongStream);
+        var indexes = mayWrite;
         List<string> found = [];
         while (through > 0)
         {
@@ -30,7 +27,7 @@ internal sealed class EarlierRequestSearch(IReplica replica, GroupCalls calls, F
             found.AddRange(page.Hashes.SelectMany(hash => wanted[new Guid(hash)]));
             if (indexes)
             {
-                // A held format or a full quota only makes the next search as slow as this one.
+                // A full quota only makes the next search as slow as this one.
                 var answer = await replica.ExecuteAsync(CommandBytes.Of(calls.Time.GetUtcNow(), WireOperations.Of(page)), cancellation);
                 indexes = answer.Failure is null;
             }

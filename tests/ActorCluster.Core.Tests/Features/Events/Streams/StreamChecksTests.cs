@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Tests.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;
@@ -82,7 +83,7 @@ public sealed class StreamChecksTests
     [Fact]
     public void A_condition_with_an_unknown_part_is_not_decoded()
     {
-        byte[] longer = [.. new RequireStreamVersion("t", "k", 1).Encode().Span, 0];
+        byte[] longer = [.. RetiredParts.Encode(new RequireStreamVersion("t", "k", 1)).Span, 0];
 
         Assert.Throws<FormatException>(() => RequireStreamVersion.Decode(longer));
     }
