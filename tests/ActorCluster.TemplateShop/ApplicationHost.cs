@@ -27,11 +27,4 @@ internal static class ApplicationHost
         builder.Services.AddActorCluster();
         return builder;
     }
-
-    public static void AddService(HostApplicationBuilder builder, string name) =>
-#if RELEASE_0_11
-        builder.Services.AddActorClusterService(name, ReleaseDefaults.V0_11);
-#else
-        builder.Services.AddActorClusterService(name);
-#endif
 }

@@ -68,7 +68,7 @@ internal sealed class EmbeddedRoundTrip(string program, TemplateBuilds builds)
     private async Task ThroughBackupAsync()
     {
         var disk = builds.NewFolder("restored-disk");
-        await TemplateBuilds.RunAsync(disk, program, "snapshot", "restore", _backup, "--data", Path.Combine(disk, "node-data"));
+        await TemplateBuilds.RunAsync(disk, program, "snapshot", "restore", _backup, "--resume", "--data", Path.Combine(disk, "node-data"));
         await using var restored = await TemplateInstance.EmbedAsync(builds.Released, disk, builds.NewFolder("other-bank"), archive: null);
         var count = (await restored.ListAsync())!.Count;
         Assert.InRange(count, 2 * OrdersPerStep, Shop.Count);

@@ -7,8 +7,8 @@ using Xunit;
 namespace ActorCluster.Benchmarks.Upgrade;
 
 /// <summary>
-/// Three hosts of the previous release's template, whose embedded nodes are one cluster with log format 10, are updated in turn under load.
-/// The first also returns once. Each must be healthy before the next one stops, and only the last may end the way back.
+/// Three hosts of the previous release's template, whose embedded nodes are one cluster, are updated in turn under load. The first
+/// also returns once. Each must be healthy before the next one stops, and only the last may end the way back.
 /// </summary>
 internal sealed class RollingHosts(TemplateBuilds builds) : IAsyncDisposable
 {
@@ -24,13 +24,13 @@ internal sealed class RollingHosts(TemplateBuilds builds) : IAsyncDisposable
     public static async Task RunAsync(TemplateBuilds builds)
     {
         await using var trip = new RollingHosts(builds);
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(host => trip.StartAsync(host, builds.Earlier)));
-        await trip.WhenFormatIsAsync(host: 0, 10);
-        await trip.ReplaceAsync(0, builds.Updated, format: 11);
-        await trip.ReplaceAsync(0, builds.Earlier, format: 11);
-        await trip.ReplaceAsync(0, builds.Updated, format: 11);
-        await trip.ReplaceAsync(1, builds.Updated, format: 11);
-        await trip.ReplaceAsync(2, builds.Updated, format: 12);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(host => trip.StartAsync(host, builds.Released)));
+        await trip.WhenFormatIsAsync(host: 0, 12);
+        await trip.ReplaceAsync(0, builds.Updated, format: 12);
+        await trip.ReplaceAsync(0, builds.Released, format: 12);
+        await trip.ReplaceAsync(0, builds.Updated, format: 12);
+        await trip.ReplaceAsync(1, builds.Updated, format: 12);
+        await trip.ReplaceAsync(2, builds.Updated, format: 13);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.IO.Compression;
 using ActorCluster.MultiNode.Tests.Harness;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Benchmarks.Upgrade;
@@ -9,7 +8,7 @@ namespace ActorCluster.Benchmarks.Upgrade;
 /// <summary>The previous release's template, built with the packages of that release and with those of this checkout.</summary>
 internal sealed class TemplateBuilds : IDisposable
 {
-    private const string Commit = "d186ce8a1cee7cda79469e61769bb51a375d7f0c";
+    private const string Commit = "08550c634738606e483e684f33ca3943d1fb869a";
 
     /// <summary>Replaces the template's stand-in for another company, because that forgets its charges with the process.</summary>
     private const string Bank = """
@@ -39,10 +38,6 @@ internal sealed class TemplateBuilds : IDisposable
 
     public string Released => Path.Combine(_folder.FullName, "released", "Service.dll");
 
-    /// <summary>As <see cref="Released"/>, but with the defaults of 0.10, so its data keeps log format 10.</summary>
-    public string Earlier => Path.Combine(_folder.FullName, "earlier", "Service.dll");
-
-    /// <summary>Has the changelog's edits.</summary>
     public string Updated => Path.Combine(_folder.FullName, "updated", "Service.dll");
 
     private static string Checkout => Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
@@ -54,22 +49,14 @@ internal sealed class TemplateBuilds : IDisposable
         var release = builds.NewFolder("release");
         await RunAsync(Checkout, "git", "archive", "--output", $"{release}.zip", Commit);
         await ZipFile.ExtractToDirectoryAsync($"{release}.zip", release);
-        ReleasedProjects.AllowTodaysSdk(release);
         var released = packages?.FullName ?? await PackAsync(release, builds.NewFolder("released-packages"));
         var updated = await PackAsync(Checkout, builds.NewFolder("updated-packages"));
 
         // The template must leave the repository's build settings behind.
         var template = Path.Combine(builds._folder.FullName, "template");
         Directory.Move(Path.Combine(release, "src", "examples", "Template"), template);
-        ReleasedProjects.Retarget(template);
         await File.WriteAllTextAsync(Path.Combine(template, "Service", "Bank.cs"), Bank);
-        var registration = Path.Combine(template, "Service", "Registration.cs");
-        var source = await File.ReadAllTextAsync(registration);
         await builds.CompileAsync(template, released, builds.Released);
-        await File.WriteAllTextAsync(registration, source.Replace("V0_11", "V0_10"));
-        await builds.CompileAsync(template, released, builds.Earlier);
-        await File.WriteAllTextAsync(registration, source.Replace(" ReleaseDefaults.V0_11,", ""));
-        ReleasedProjects.UpdatePackages(template);
         await builds.CompileAsync(template, updated, builds.Updated);
         return builds;
     }

@@ -11,7 +11,7 @@ internal static class UpgradeCommand
 
     public static Command Create()
     {
-        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.11.0 (d186ce8a)" }.AcceptExistingOnly();
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.12.0 (08550c63)" }.AcceptExistingOnly();
         var packages = new Option<DirectoryInfo>("--packages") { Description = "That release's packages. Default: packs them from git" }
             .AcceptExistingOnly();
         var only = new Option<string>("--only") { Description = "One of the three trips" }.AcceptOnlyFromAmong(Cluster, Embedded, Hosts);

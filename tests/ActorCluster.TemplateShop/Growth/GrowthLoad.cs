@@ -83,7 +83,7 @@ internal sealed class GrowthLoad : IAsyncDisposable
         {
             var worker = ApplicationHost.CreateBuilder(address, _folder);
             worker.Logging.AddFilter("ActorCluster.Service", LogLevel.Error); // It does not run all classes of this assembly.
-            ApplicationHost.AddService(worker, "growth");
+            worker.Services.AddActorClusterService("growth");
             worker.Services.AddAggregate<StockRecord>().AddWorkflows(_workflows.Register);
             _hosts.Push(worker.Build());
             await _hosts.Peek().StartAsync();

@@ -59,7 +59,7 @@ internal sealed class OwnStockroom<T> : IStockroom
 
         // The service would warn that it does not run the template's handler, which is in the same assembly.
         builder.Logging.AddFilter("ActorCluster.Service", LogLevel.Error);
-        ApplicationHost.AddService(builder, "stock");
+        builder.Services.AddActorClusterService("stock");
         builder.Services.AddAggregate<T>();
         builder.Services.AddDbContextPool<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();
