@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using ActorCluster.Core.Tests.Architecture;
 using ActorCluster.Tests.Docs;
@@ -10,11 +9,14 @@ using Xunit;
 namespace ActorCluster.Tests.Packages;
 
 /// <summary>The files of the last release, taken from git. Its programs are built against today's packages.</summary>
-internal sealed partial class LastRelease(PackedClone packed, string root)
+internal sealed class LastRelease(PackedClone packed, string root)
 {
-    public const string Version = "0.11.0";
+    public const string Version = "0.12.0";
 
-    private const string Commit = "d186ce8a1cee7cda79469e61769bb51a375d7f0c";
+    private const string Commit = "08550c634738606e483e684f33ca3943d1fb869a";
+
+    /// <summary>The release's log format, which is its minor number.</summary>
+    public static int Format => System.Version.Parse(Version).Minor;
 
     public string Root => root;
 
@@ -24,7 +26,7 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
     /// <summary>The folder with the release's own packages, which all tests share.</summary>
     private string Feed => Path.Combine(packed.Folder, "released");
 
-    /// <summary>The programs run on today's .NET, and are otherwise as released until <see cref="TakeChangelogSteps"/>.</summary>
+    /// <summary>Makes a copy that the caller may change.</summary>
     public static async Task<LastRelease> ExtractAsync(PackedClone packed)
     {
         var root = await ExtractFilesAsync(packed);
@@ -32,39 +34,8 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         // An example must fail to build if it still refers to a library of its own release.
         Directory.GetDirectories(Path.Combine(root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"))
             .ToList().ForEach(File.Delete);
-        ReleasedProjects.Retarget(root);
         await packed.PackOnceAsync();
         return new(packed, root);
-    }
-
-    /// <summary>Makes the changelog's edits in the programs and pages of a folder.</summary>
-    public static void TakeChangelogSteps(string folder)
-    {
-        ReleasedProjects.UpdatePackages(folder);
-        var files = Directory.GetFiles(folder, "*.*", SearchOption.AllDirectories).Where(file => Path.GetExtension(file) is ".cs" or ".md");
-        foreach (var file in files)
-        {
-            var text = File.ReadAllText(file);
-            if (DefaultsArgument().IsMatch(text))
-            {
-                File.WriteAllText(file, DefaultsArgument().Replace(text, ""));
-            }
-        }
-
-        // Several embedded members need "init", and a shared write that must work in a minority asks for one node.
-        const string Init = "dotnet run -c Release --project src/ActorCluster.Server -- init --data ../Orders/Service/node-data";
-        const string Permit = """await File.WriteAllBytesAsync(Path.Combine(folder, "new-cluster"), []);""";
-        Edit("src/docs/tutorial.md", "cd ../Orders/Service\n", $"{Init}\ncd ../Orders/Service\n");
-        Edit("src/docs/tutorial.md", ".IncrementAsync()", ".IncrementAsync(1, SharedLevel.One)");
-        Edit("src/examples/ActorCluster.Bank/Split.cs", "using var split", $"{Permit} using var split");
-
-        void Edit(string file, string before, string after)
-        {
-            if (Path.Combine(folder, file) is var path && File.Exists(path))
-            {
-                File.WriteAllText(path, File.ReadAllText(path).Replace(before, after, StringComparison.Ordinal));
-            }
-        }
     }
 
     /// <summary>Packs the release's libraries once, and returns the options with which a project takes those instead of today's.</summary>
@@ -152,10 +123,6 @@ internal sealed partial class LastRelease(PackedClone packed, string root)
         await PackedClone.RunAsync(Repository.Root, PackedClone.Git, "archive", "--output", $"{root}.zip", Commit);
         await ZipFile.ExtractToDirectoryAsync($"{root}.zip", root);
         Assert.Equal(Version, XDocument.Load(Path.Combine(root, "Directory.Build.props")).Descendants("Version").Single().Value);
-        ReleasedProjects.AllowTodaysSdk(root);
         return root;
     }
-
-    [GeneratedRegex(@"(?<=AddActorClusterService\(""\w+""), ReleaseDefaults\.V0_11")]
-    private static partial Regex DefaultsArgument();
 }

@@ -3,9 +3,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Packages;
 
-/// <summary>
-/// The last release's programs on today's packages, after the changelog's steps. A failure here means that an upgrade breaks users' code.
-/// </summary>
+/// <summary>The last release's programs, unchanged, on today's packages. A failure here means that an upgrade breaks users' code.</summary>
 [Collection(nameof(PackagesSpec))]
 [Long(TimeoutMinutes = 20)]
 public sealed class LastReleaseTests(PackedClone packed)
@@ -13,7 +11,7 @@ public sealed class LastReleaseTests(PackedClone packed)
     [FactNeeding("git")]
     public async Task The_template_passes_its_test_and_takes_an_order_to_paid()
     {
-        var release = await UpdatedReleaseAsync();
+        var release = await LastRelease.ExtractAsync(packed);
 
         await PackageReadme.RunServiceAsync(release.TakeTemplate(), release.TodaysPackages);
     }
@@ -21,7 +19,7 @@ public sealed class LastReleaseTests(PackedClone packed)
     [FactNeeding("git")]
     public async Task The_subscription_example_passes_its_test()
     {
-        var release = await UpdatedReleaseAsync();
+        var release = await LastRelease.ExtractAsync(packed);
 
         var output = await PackedClone.RunAsync(release.TakeBillingTests(), "dotnet", "test");
 
@@ -31,7 +29,7 @@ public sealed class LastReleaseTests(PackedClone packed)
     [FactNeeding("git")]
     public async Task The_manuals_programs_do_what_their_pages_show()
     {
-        var release = await UpdatedReleaseAsync();
+        var release = await LastRelease.ExtractAsync(packed);
         var libraries = await release.BuildManualLibrariesAsync();
         var pages = ManualPage.AllIn(release.Root);
         Assert.Contains(pages, page => page.HasApplication);
@@ -54,7 +52,7 @@ public sealed class LastReleaseTests(PackedClone packed)
     [FactNeeding("git")]
     public async Task The_manuals_AppHosts_run()
     {
-        var release = await UpdatedReleaseAsync();
+        var release = await LastRelease.ExtractAsync(packed);
 
         await new PackageReadme("ActorCluster.Aspire", new("src/ActorCluster.Aspire/README.md") { Root = release.Root }).RunAsync(packed);
     }
@@ -62,7 +60,7 @@ public sealed class LastReleaseTests(PackedClone packed)
     [FactNeeding("git")]
     public async Task Each_example_runs()
     {
-        var release = await UpdatedReleaseAsync();
+        var release = await LastRelease.ExtractAsync(packed);
         var cluster = await PackageReadme.StartClusterAsync(packed);
         await using var up = cluster.Up;
         var examples = Directory.GetDirectories(Path.Combine(release.Root, "src", "examples"), "ActorCluster.*");
@@ -74,6 +72,7 @@ public sealed class LastReleaseTests(PackedClone packed)
         {
             "Bank" => RunBankAsync(release),
             "Greeter" => RunGreeterAsync(release, cluster.Client),
+            "Warehouse" => RunWarehouseAsync(release, cluster.Client),
             _ => throw new InvalidOperationException($"Add a run of the example {name} to this test."),
         });
     }
@@ -89,10 +88,9 @@ public sealed class LastReleaseTests(PackedClone packed)
         Assert.Equal("Hello bob, you are visitor 2", await greeter.GetAsync("hello/bob"));
     }
 
-    private async Task<LastRelease> UpdatedReleaseAsync()
+    private static async Task RunWarehouseAsync(LastRelease release, string address)
     {
-        var release = await LastRelease.ExtractAsync(packed);
-        LastRelease.TakeChangelogSteps(release.Root);
-        return release;
+        var output = await PackedClone.RunAsync(release.Root, "dotnet", await release.BuildExampleAsync("Warehouse"), address);
+        Assert.Matches(@"sold ([1-9]\d*), shipped \1\b", output);
     }
 }

@@ -192,8 +192,8 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         return [packed.ReferenceTo("ActorCluster"), $"""<PackageReference Include="{Provider}" Version="{version}" />"""];
     }
 
-    private static string CentralVersionOf(string name) =>
-        XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
+    private string CentralVersionOf(string name) =>
+        XDocument.Load(Path.Combine(Page.Root, "Directory.Packages.props")).Descendants("PackageVersion")
             .Single(package => package.Attribute("Include")!.Value == name).Attribute("Version")!.Value;
 
     /// <summary>Runs the README's service under each AppHost in the manual. Only NuGet supplies the nodes.</summary>
@@ -208,12 +208,12 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
 
         var example = XDocument.Load(Path.Combine(Page.Root, "src/examples/ActorCluster.AppHost/ActorCluster.AppHost.csproj"));
         var sdk = example.Root!.Attribute("Sdk")!.Value;
-
-        // The last release's AppHosts have Aspire's own SDK, which finds a service by a reference.
-        string[] items = sdk.StartsWith("Aspire", StringComparison.Ordinal)
-            ? ["""<ProjectReference Include="../Api/Api.csproj" />"""]
-            : [.. example.Descendants("PackageReference").Select(each => each.Attribute("Include")!.Value)
-                .Select(name => $"""<PackageReference Include="{name}" Version="{CentralVersionOf(name)}" />""")];
+        string[] items =
+        [
+            .. from reference in example.Descendants("PackageReference")
+               let name = reference.Attribute("Include")!.Value
+               select $"""<PackageReference Include="{name}" Version="{CentralVersionOf(name)}" />""",
+        ];
         var appHosts = ManualPage.AllIn(Page.Root).SelectMany(page => page.Blocks).Where(block => block.Tag == "AppHost.cs").ToList();
         Assert.NotEmpty(appHosts);
         foreach (var appHost in appHosts)

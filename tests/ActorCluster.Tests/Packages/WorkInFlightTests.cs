@@ -3,11 +3,12 @@ using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Formats;
 using Xunit;
 
 namespace ActorCluster.Tests.Packages;
 
-/// <summary>Programs are killed on the last release's packages, get the changelog's steps and today's packages, and finish.</summary>
+/// <summary>Programs are killed on the last release's packages, get today's packages, and finish.</summary>
 [Collection(nameof(PackagesSpec))]
 [Long(TimeoutMinutes = 20)]
 public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
@@ -62,11 +63,10 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
             await Task.WhenAll(InFlight.Select(PlaceAsync));
             await Eventually.HoldsAsync("each payment has called the bank", () => InFlight.All(order => CountCalls("missed", order) > 0));
             await Eventually.HoldsAsync("a failed call is repeated", () => CountCalls("missed", "failing-1") > 1);
-            Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
+            Assert.Equal(LastRelease.Format, await FormatOfAsync(cluster));
             await released.KillAsync();
         }
 
-        LastRelease.TakeChangelogSteps(_folder);
         File.Delete(Path.Combine(BankFolder, "down"));
         await using var updated = await BuildAndStartAsync(release.TodaysPackages);
 
@@ -76,7 +76,7 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
         await WhenPaidAsync(orders);
         await Eventually.HoldsAsync("the service works", async () =>
             (await ListServicesAsync(cluster)).Any(each => each is { Name: "orders", State: "working" }));
-        Assert.Equal("0.12", await EarliestReleaseOfAsync(cluster));
+        Assert.Equal(LogFormat.Known, await FormatOfAsync(cluster));
         await Assert.AllAsync(orders, async order =>
         {
             var events = await cluster.Streams.ReadAsync("orders", order).Select(each => each.Type).ToListAsync();
@@ -85,7 +85,7 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
         });
     }
 
-    /// <summary>The nodes are updated first, so today's serve the released worker too.</summary>
+    /// <summary>The nodes are updated first, so today's serve the released worker too, at their newest format.</summary>
     [FactNeeding("git")]
     public async Task The_books_of_the_subscription_example_add_up()
     {
@@ -99,17 +99,15 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
         await using (var released = await StartWorkerAsync())
         {
             await WhenEachHasMoreInvoicesAsync();
-            Assert.Equal("0.11", await EarliestReleaseOfAsync(cluster));
+            Assert.Equal(LogFormat.Known, await FormatOfAsync(cluster));
             await released.KillAsync();
         }
 
-        LastRelease.TakeChangelogSteps(release.Root);
         await release.BuildExampleAsync("Billing");
         await using var updated = await StartWorkerAsync();
 
         await WhenEachHasMoreInvoicesAsync();
         Assert.Contains("The books add up", await PackedClone.RunAsync(release.Root, "dotnet", program, "audit", "8", endpoints));
-        Assert.Equal("0.12", await EarliestReleaseOfAsync(cluster));
 
         Task<BackgroundProgram> StartWorkerAsync() => BackgroundProgram.StartAsync(
             "Application started", release.Root, "dotnet", program, "work", endpoints, "--Logging:LogLevel:Microsoft.Hosting=Information");
@@ -128,8 +126,8 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
     private static async Task<IReadOnlyList<ServiceReply>> ListServicesAsync(ActorClusterClient cluster) =>
         (await cluster.Calls.GetAsync(ServiceList.Path, CancellationToken.None)).Read<ServiceList>().Services;
 
-    private static async Task<string> EarliestReleaseOfAsync(ActorClusterClient cluster) =>
-        (await cluster.Calls.GetAsync(FormatStatus.Path, CancellationToken.None)).Read<FormatStatus>().EarliestRelease;
+    private static async Task<int> FormatOfAsync(ActorClusterClient cluster) =>
+        (await cluster.Calls.GetAsync(FormatStatus.Path, CancellationToken.None)).Read<FormatStatus>().Format;
 
     private int CountCalls(string outcome, string order) => Directory.GetFiles(BankFolder, $"{outcome}.{order}.*").Length;
 
