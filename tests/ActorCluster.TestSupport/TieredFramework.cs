@@ -28,7 +28,9 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
     private sealed class Executor(AssemblyName assembly, ISourceInformationProvider sources, IMessageSink diagnostics)
         : XunitTestFrameworkExecutor(assembly, sources, diagnostics)
     {
-        protected override void RunTestCases(IEnumerable<IXunitTestCase> tests, IMessageSink sink, ITestFrameworkExecutionOptions options)
+        // xUnit expects this method to return at once, and learns of the run's end from the sink.
+        protected override async void RunTestCases(
+            IEnumerable<IXunitTestCase> tests, IMessageSink sink, ITestFrameworkExecutionOptions options)
         {
             ForeignProgram.HideUndeclared();
 
@@ -39,7 +41,9 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
             DisposalTracker.Add(watchdog);
             SlowestFirst.Weigh(tests, Tier.Current.Durations);
             sink = DurationRecorder.IsWanted ? new DurationRecorder(sink, Tier.Current) : sink;
-            base.RunTestCases([.. tests.Select(test => new GuardedTestCase(test, watchdog, DiagnosticMessageSink))], sink, options);
+            List<IXunitTestCase> guarded = [.. tests.Select(test => new GuardedTestCase(test, watchdog, DiagnosticMessageSink))];
+            using var runner = new LaneRunner(TestAssembly, guarded, DiagnosticMessageSink, sink, options);
+            await runner.RunAsync();
         }
     }
 }
