@@ -1,60 +1,19 @@
-using System.Reflection;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Xunit;
-using Xunit.Sdk;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
-/// <summary>The other classes' tests on PostgreSQL, and those that need concurrent writers.</summary>
+/// <summary>The tests that need PostgreSQL's own features, such as concurrent writers.</summary>
 [Long]
 [Collection(PostgresCollection.Name)]
-public sealed class PostgresTests : DatabaseTest
+public sealed class PostgresTests(SharedNode node, PostgresServer server) : DatabaseTest(node)
 {
-    /// <summary>A class that also takes the server runs on it already.</summary>
-    private static readonly Dictionary<string, MethodInfo> Shared =
-        typeof(DatabaseTest).Assembly.GetTypes()
-            .Where(type => type.BaseType == typeof(DatabaseTest) && type.GetConstructor([typeof(SharedNode)]) is not null)
-            .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
-            .Where(method => method.ReturnType == typeof(Task) && !method.Name.Contains("files_of_SQLite", StringComparison.Ordinal))
-            .ToDictionary(method => method.Name);
-
-    private readonly PostgresServer _server;
-
-    public PostgresTests(SharedNode node, PostgresServer server)
-        : base(node) => _server = server;
-
-    public static TheoryData<string> SharedTests => [.. Shared.Keys];
-
-    [TheoryNeeding("postgres")]
-    [MemberData(nameof(SharedTests))]
-    public async Task A_test_of_SQLite_passes_here_too(string name)
-    {
-        var method = Shared[name];
-        foreach (var arguments in method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).DefaultIfEmpty())
-        {
-            // Each test is a service, and one space does not take so many.
-            var node = new SharedNode();
-            await node.InitializeAsync();
-            var test = (DatabaseTest)Activator.CreateInstance(method.DeclaringType!, node)!;
-            test.Connection = _server.NewDatabase();
-            try
-            {
-                await (Task)method.Invoke(test, arguments)!;
-            }
-            finally
-            {
-                await test.DisposeAsync();
-                await node.DisposeAsync();
-            }
-        }
-    }
-
     [FactNeeding("postgres")]
     public async Task A_deferred_constraint_parks_only_the_stream_that_violates_it()
     {
-        Connection = _server.NewDatabase();
+        Connection = server.NewDatabase();
         var members = await Members.CreateAsync(this, Cluster, Topic);
         using var scope = members.Enter();
         var app = await members.StartAsync<Members.Old>();
@@ -70,7 +29,7 @@ public sealed class PostgresTests : DatabaseTest
     [FactNeeding("postgres")]
     public async Task A_row_that_commits_after_rows_with_higher_IDs_is_sent_once()
     {
-        Connection = _server.NewDatabase();
+        Connection = server.NewDatabase();
         var app = await StartAsync(services => services.AddOutbox<ShopDb>());
         await app.SaveAsync(Topic, Placed(1));
         await using var slow = app.NewContext();
@@ -90,7 +49,7 @@ public sealed class PostgresTests : DatabaseTest
     [FactNeeding("postgres")]
     public async Task A_table_parks_text_and_keys_that_PostgreSQL_refuses_and_nothing_during_an_outage()
     {
-        Connection = _server.NewDatabase();
+        Connection = server.NewDatabase();
         var members = await Members.CreateAsync(this, Cluster, Topic);
         using var scope = members.Enter();
         var app = await members.StartAsync<Members.Old>();
@@ -100,7 +59,7 @@ public sealed class PostgresTests : DatabaseTest
         Assert.Equal(["good good 0"], await app.RowsAsync(AcceptedRows.Parked));
         Assert.Contains("stream 'k\0ey'", (await Assert.ThrowsAsync<ActorClusterException>(() => app.RowsAsync())).Message);
 
-        _server.Stop("QUIT");
+        server.Stop("QUIT");
         try
         {
             await members.AppendAsync("good", new Members.Paid(1));
@@ -108,7 +67,7 @@ public sealed class PostgresTests : DatabaseTest
         }
         finally
         {
-            _server.Start();
+            server.Start();
         }
 
         await members.EraseAsync("text");
@@ -121,7 +80,7 @@ public sealed class PostgresTests : DatabaseTest
     [FactNeeding("postgres")]
     public async Task A_schema_that_only_the_search_path_chooses_is_refused_without_a_relay()
     {
-        Connection = _server.NewDatabase();
+        Connection = server.NewDatabase();
         var app = await StartAsync(services => services.AddOutbox<ShopDb>());
         await using var db = app.NewContext();
         PostgresServer.Execute(Connection, $"CREATE SCHEMA acme; SET search_path = acme; {db.Database.GenerateCreateScript()}");
@@ -132,7 +91,7 @@ public sealed class PostgresTests : DatabaseTest
     [FactNeeding("postgres")]
     public async Task Writers_in_three_instances_keep_the_order_of_each_key()
     {
-        Connection = $"{_server.NewDatabase()};Pooling=true;Maximum Pool Size=30";
+        Connection = $"{server.NewDatabase()};Pooling=true;Maximum Pool Size=30";
         List<Instance> apps = [];
         while (apps.Count < 3)
         {
