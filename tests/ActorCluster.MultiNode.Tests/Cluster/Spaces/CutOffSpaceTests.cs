@@ -7,7 +7,6 @@ namespace ActorCluster.MultiNode.Tests.Spaces;
 
 /// <summary>Node processes. Some of a space's nodes are cut off, but clients still reach them.</summary>
 [Long]
-[Collection(nameof(RunsAlone))]
 public sealed class CutOffSpaceTests
 {
     [FactNeeding("ip")]

@@ -6,7 +6,6 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
 [Long]
-[Collection(nameof(RunsAlone))]
 public sealed class ReplacedVolumesTests
 {
     private const int Events = 20;
