@@ -6,12 +6,14 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>Runs tests/ActorCluster.AspireTests, which is not in the solution.</summary>
 [Collection(nameof(PackagesSpec))]
 [Long(TimeoutMinutes = 15)]
-public sealed class AspireSuiteTests
+public sealed class AspireSuiteTests(PackedClone packed)
 {
     private const string Suite = "tests/ActorCluster.AspireTests";
 
     [Fact]
-    public async Task The_example_and_other_AppHosts_run_in_the_real_orchestrator()
+    public Task The_example_and_other_AppHosts_run_in_the_real_orchestrator() => packed.UseAspireAsync(BuildAndRunAsync);
+
+    private static async Task BuildAndRunAsync()
     {
         // Their other dependencies were built with these tests, and may be in use.
         string[] projects = ["src/ActorCluster.Aspire", "src/examples/ActorCluster.Greeter", "src/examples/ActorCluster.AppHost", Suite];

@@ -32,7 +32,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         {
             Tool => RunCommandsAsync(packed),
             Templates => RunTemplateAsync(packed),
-            "ActorCluster.Aspire" => RunAppHostsAsync(packed),
+            "ActorCluster.Aspire" => packed.UseAspireAsync(() => RunAppHostsAsync(packed)),
 
             // Applications get this package only as a dependency, so its README has no example.
             "ActorCluster.Core" => RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Core.NodeId("n1"));"""),
@@ -199,9 +199,11 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
     /// <summary>Runs the README's service under each AppHost in the manual. Only NuGet supplies the nodes.</summary>
     private async Task RunAppHostsAsync(PackedClone packed)
     {
+        // An AppHost keeps data in its folder, so the manual of each release gets its own.
+        var solution = $"aspire-{Guid.NewGuid():N}";
         var at = FreeAddresses(3);
         var service = Page.Blocks.Single(block => block.Tag == "Program.cs").Code;
-        var api = packed.WriteProject("Api", WebSdk, service, packed.ReferenceTo("ActorCluster.Client"));
+        var api = packed.WriteProject($"{solution}/Api", WebSdk, service, packed.ReferenceTo("ActorCluster.Client"));
         await File.WriteAllTextAsync(
             Path.Combine(Directory.CreateDirectory(Path.Combine(api, "Properties")).FullName, "launchSettings.json"),
             $$"""{ "profiles": { "http": { "commandName": "Project", "applicationUrl": "http://{{at[0]}}" } } }""");
@@ -218,7 +220,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         Assert.NotEmpty(appHosts);
         foreach (var appHost in appHosts)
         {
-            var folder = packed.WriteProject("AppHost", sdk, appHost.Code, [packed.ReferenceTo(Package), .. items]);
+            var folder = packed.WriteProject($"{solution}/AppHost", sdk, appHost.Code, [packed.ReferenceTo(Package), .. items]);
             await PackedClone.CompileAsync(folder, "build", "--nologo", "-v", "quiet");
             await using var running = await BackgroundProgram.StartAsync(
                 "Distributed application started", folder, "dotnet", "bin/Debug/net11.0/AppHost.dll",
@@ -230,9 +232,6 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
             using var response = await http.PostAsync($"http://{at[0]}/visits", null);
             Assert.Equal("1", await response.Content.ReadAsStringAsync());
         }
-
-        // An AppHost keeps data in its folder, which the manual of another release uses too.
-        Directory.Delete(packed.CreateProjectFolder("AppHost"), recursive: true);
     }
 
     [GeneratedRegex(""" "[\w.]+:2379(,[\w.]+:\d+)*" """, RegexOptions.IgnorePatternWhitespace)]

@@ -10,8 +10,18 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The packages that <c>dotnet pack</c> makes in a fresh clone of this repository, which has what is not committed yet, too.</summary>
 public sealed partial class PackedClone : IDisposable
 {
-    private Task? _packing;
-    private Task<string>? _installing;
+    private readonly Lazy<Task> _packing;
+    private readonly Lazy<Task<string>> _installing;
+    private readonly SemaphoreSlim _aspireTurn = new(1);
+
+    public PackedClone()
+    {
+        _packing = new(CloneAndPackAsync);
+        _installing = new(InstallToolAsync);
+        File.WriteAllText(
+            Path.Combine(Directory.CreateDirectory(Projects).FullName, "nuget.config"),
+            $"""<configuration><packageSources><add key="packed" value="{Packages}" /></packageSources></configuration>""");
+    }
 
     public static string Git => ForeignProgram.PathOf("git");
 
@@ -31,39 +41,50 @@ public sealed partial class PackedClone : IDisposable
     /// <summary>For the packages of the last release.</summary>
     public string ReleasedVersion { get; } = $"0.0.0-released{Guid.NewGuid():N}";
 
+    private string Projects => Path.Combine(Folder, "projects");
+
     private static string PackagesFolder => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
     /// <summary>The build that these tests are of.</summary>
     public static string Configuration => BuildFolder().Match(AppContext.BaseDirectory).Groups[1].Value;
 
-    public Task PackOnceAsync() => _packing ??= CloneAndPackAsync();
+    public Task PackOnceAsync() => _packing.Value;
 
     /// <summary>Returns the path of the command.</summary>
-    public Task<string> InstallToolOnceAsync() => _installing ??= InstallToolAsync();
+    public Task<string> InstallToolOnceAsync() => _installing.Value;
 
     /// <summary>Creates a folder whose projects find the packages through the <c>nuget.config</c> above it.</summary>
-    public string CreateProjectFolder(string name)
+    public string CreateProjectFolder(string name) => Directory.CreateDirectory(Path.Combine(Projects, name)).FullName;
+
+    /// <summary>Runs one test of Aspire at a time. Each starts many processes, and the first installs Aspire for the account.</summary>
+    public async Task UseAspireAsync(Func<Task> test)
     {
-        var folder = Directory.CreateDirectory(Path.Combine(Folder, "projects", name)).FullName;
-        File.WriteAllText(
-            Path.Combine(Folder, "projects", "nuget.config"),
-            $"""<configuration><packageSources><add key="packed" value="{Packages}" /></packageSources></configuration>""");
-        return folder;
+        await _aspireTurn.WaitAsync();
+        try
+        {
+            await test();
+        }
+        finally
+        {
+            _aspireTurn.Release();
+        }
     }
 
-    /// <summary>Writes a project, and returns its folder.</summary>
+    /// <summary>Writes a project, and returns its folder. The name can begin with parent folders, as in "shop/Api".</summary>
     public string WriteProject(string name, string sdk, string program, params IEnumerable<string> items)
     {
         var folder = CreateProjectFolder(name);
         File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
-        File.WriteAllText(Path.Combine(folder, $"{name}.csproj"), $"""
+        File.WriteAllText(Path.Combine(folder, $"{Path.GetFileName(name)}.csproj"), $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net11.0</TargetFramework>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
+                <RunAnalyzers>false</RunAnalyzers>
+                <NuGetAudit>false</NuGetAudit>
               </PropertyGroup>
               <ItemGroup>{string.Concat(items)}</ItemGroup>
             </Project>
@@ -95,6 +116,8 @@ public sealed partial class PackedClone : IDisposable
 
     public void Dispose()
     {
+        _aspireTurn.Dispose();
+
         // Git's objects are read-only, and Windows does not delete such files.
         foreach (var file in new DirectoryInfo(Folder).EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.IsReadOnly))
         {
