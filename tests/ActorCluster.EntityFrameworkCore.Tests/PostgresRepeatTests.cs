@@ -5,13 +5,17 @@ using Xunit.Sdk;
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
 /// <summary>
-/// Repeats the other classes' tests on PostgreSQL. They mostly wait, so they run in four parts at once, each with its own server. A part
-/// has whole classes, so that the tests of one class still run one at a time.
+/// Repeats the other classes' tests on PostgreSQL. One test keeps at most one core busy, so four parts run at once, each with its own
+/// server. A part has whole classes, so that the tests of one class still run one at a time.
 /// </summary>
 public abstract class PostgresRepeat(PostgresServer server) : IClassFixture<PostgresServer>
 {
     /// <summary>Each part needs a class below.</summary>
     private const int Parts = 4;
+
+    /// <summary>The pools of ended tests would use up the server's connections.</summary>
+    private const string EndOtherConnections =
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
 
     /// <summary>A class that also takes the server runs on it already.</summary>
     private static readonly Dictionary<string, MethodInfo> Shared =
@@ -35,7 +39,10 @@ public abstract class PostgresRepeat(PostgresServer server) : IClassFixture<Post
             var node = new SharedNode();
             await node.InitializeAsync();
             var test = (DatabaseTest)Activator.CreateInstance(method.DeclaringType!, node)!;
-            test.Connection = server.NewDatabase();
+            var database = server.NewDatabase();
+
+            // Without a pool, the server would start a process for each query.
+            test.Connection = $"{database};Pooling=true";
             try
             {
                 await (Task)method.Invoke(test, arguments)!;
@@ -44,6 +51,7 @@ public abstract class PostgresRepeat(PostgresServer server) : IClassFixture<Post
             {
                 await test.DisposeAsync();
                 await node.DisposeAsync();
+                PostgresServer.Execute(database, EndOtherConnections);
             }
         }
     }
