@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
@@ -51,20 +50,6 @@ public static class ActorClusterTables
         var entity = model.Entity<TAggregate>();
         AggregateModel.Configure(entity, topic);
         return entity;
-    }
-
-    /// <summary>The same as <see cref="AggregateTable{TAggregate}(ModelBuilder, string)"/>.</summary>
-    /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
-    /// <param name="mapping">The only mapping.</param>
-    /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
-    /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
-    [OverloadResolutionPriority(-1)]
-    public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(
-        this ModelBuilder model, AggregateMapping mapping, string? topic = null)
-        where TAggregate : class
-    {
-        ArgumentOutOfRangeException.ThrowIfNotEqual((int)mapping, (int)AggregateMapping.ComplexTypes, nameof(mapping));
-        return model.AggregateTable<TAggregate>(topic);
     }
 
     /// <summary>

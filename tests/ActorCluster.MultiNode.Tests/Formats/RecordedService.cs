@@ -70,6 +70,6 @@ internal static class RecordedService
         public DbSet<Parcel> Parcels => Set<Parcel>();
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.AddActorClusterTables().AggregateTable<Parcel>(AggregateMapping.ComplexTypes).HasCodeVersion(1);
+            modelBuilder.AddActorClusterTables().AggregateTable<Parcel>().HasCodeVersion(1);
     }
 }

@@ -76,7 +76,7 @@ internal sealed class OwnStockroom<T> : IStockroom
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
 #if RELEASE_0_11
-            modelBuilder.AddActorClusterTables().AggregateTable<T>(AggregateMapping.ComplexTypes);
+            modelBuilder.AddActorClusterTables().AggregateTable<T>();
 #else
             modelBuilder.AddActorClusterTables().AggregateTable<T>();
 #endif
