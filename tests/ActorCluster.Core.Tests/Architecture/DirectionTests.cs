@@ -75,9 +75,10 @@ public sealed class DirectionTests
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.S3")));
+        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.SqlJournal")));
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.AzureBlobs")));
         Assert.Equal(
-            ["ActorCluster", "ActorCluster.AzureBlobs", "ActorCluster.Kafka", "ActorCluster.S3"],
+            ["ActorCluster", "ActorCluster.AzureBlobs", "ActorCluster.Kafka", "ActorCluster.S3", "ActorCluster.SqlJournal"],
             Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.Workflows")));
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.EntityFrameworkCore")));

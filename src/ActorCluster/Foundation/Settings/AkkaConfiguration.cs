@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using ActorCluster.Hocon;
 using ActorCluster.Remoting;
 using ActorCluster.Runtime;
@@ -7,7 +6,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.Persistence.Sql;
 using Akka.Remote;
 
 namespace ActorCluster.Settings;
@@ -46,7 +44,7 @@ internal static class AkkaConfiguration
             .WithFallback(deployment.HasPath(DurableData) ? OtherDurableData : ConfigurationFactory.ParseString(SharedFile(settings)))
             .WithFallback(TcpSettings.NeedDotNetty(deployment) ? DotNetty : Config.Empty)
             .WithFallback(NodeSettingsReader.Reference());
-        return settings.Journal.IsBuiltIn ? config : WithSqlDefaults(config);
+        return settings.Journal.IsBuiltIn ? config : config.WithFallback(SqlPlugin.Load(settings.Journal).Defaults);
     }
 
     /// <summary>Makes the node's actor system.</summary>
@@ -57,7 +55,12 @@ internal static class AkkaConfiguration
         {
             var setup = ActorSystemSetup.Create(
                 [BootstrapSetup.Create().WithConfig(Of(settings, deployment)), new LogFilterSetup([new LostPeerLogFilter()]), .. setups]);
-            setup = settings.Journal.IsFileOfSqlPlugin ? SqlPluginSetup.AddTo(setup, settings.Journal) : setup;
+            if (settings.Journal.IsFileOfSqlPlugin)
+            {
+                SqlPlugin.CloseConnections(settings.Journal);
+                setup = SqlPlugin.Load(settings.Journal).AddFullFlush(setup, settings.Journal);
+            }
+
             var system = ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
             if (system.Scheduler is SleepingScheduler scheduler)
             {
@@ -68,7 +71,7 @@ internal static class AkkaConfiguration
 
             if (settings.Journal.IsFileOfSqlPlugin)
             {
-                system.RegisterOnTermination(() => SqlPluginSetup.CloseConnections(settings.Journal));
+                system.RegisterOnTermination(() => SqlPlugin.CloseConnections(settings.Journal));
             }
 
             return system;
@@ -84,10 +87,6 @@ internal static class AkkaConfiguration
             throw new RemoteTransportException($"{settings.Self.Remoting}: remoting cannot listen there: {reason}{advice}", cause);
         }
     }
-
-    /// <summary>On its own, because Akka.Persistence.Sql and what it needs are loaded with this method: a node that does without them starts sooner and is smaller.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static Config WithSqlDefaults(Config config) => config.WithFallback(SqlPersistence.DefaultConfiguration);
 
     private static string Derived(NodeSettings settings)
     {
@@ -111,7 +110,7 @@ internal static class AkkaConfiguration
                 actorcluster.connection-string = {{Quote(journal.ConnectionString)}}
                 sql {
                   connection-string = {{Quote(journal.ConnectionString)}}
-                  {{(journal.IsFileOfSqlPlugin ? $"plugin-id = {SqlPluginSetup.PluginId}" : "")}}
+                  {{(journal.IsFileOfSqlPlugin ? $"plugin-id = {SqlPlugin.Id}" : "")}}
                   provider-name = {{Quote(journal.Provider)}}
                   default.journal.table-name = {{Quote(journal.Table)}}
                   auto-initialize = {{(journal.HasTable ? "off" : "on")}}
