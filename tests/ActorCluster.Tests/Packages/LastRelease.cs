@@ -80,7 +80,7 @@ internal sealed class LastRelease(PackedClone packed, string root)
     /// <summary>Builds one project with the packages that the manual uses. A project for each page would take minutes longer.</summary>
     public async Task<ProgramLibraries> BuildManualLibrariesAsync()
     {
-        string[] packages = ["AkkaPlugins", "AspNetCore", "EntityFrameworkCore", "Kafka", "Workflows"];
+        string[] packages = ["AkkaPlugins", "AspNetCore", "EntityFrameworkCore", "Kafka", "SqlJournal", "Workflows"];
         var sqlite = XDocument.Load(Path.Combine(root, ServiceTemplate.Folder, "Service", "Service.csproj")).Descendants("PackageReference")
             .Single(package => package.Attribute("Include")!.Value == "Microsoft.EntityFrameworkCore.Sqlite");
         string[] others = ["xunit", "Microsoft.AspNetCore.Mvc.Testing", "Npgsql.EntityFrameworkCore.PostgreSQL", "Polly.Core"];

@@ -40,6 +40,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
                 RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Client.TopicAttribute("orders").Name);"""),
             "ActorCluster.S3" => RunStoreAsync(packed, "s3://bucket?mistyped=1", "Its options are"),
             "ActorCluster.AzureBlobs" => RunStoreAsync(packed, "azure://container?mistyped=1", "without a port or options"),
+            "ActorCluster.SqlJournal" => RunProgramAsync(packed, "Console.WriteLine(typeof(Akka.Persistence.Sql.SqlPersistence));"),
             _ => RunFragmentsAsync(packed),
         });
     }

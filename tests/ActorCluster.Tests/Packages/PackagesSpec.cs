@@ -116,7 +116,7 @@ public sealed class PackagesSpec(PackedClone packed)
             Console.WriteLine($"Zip is from {((MethodCallExpression)zip.Body).Method.Module.Name}");
             Console.WriteLine(Akka.Persistence.Sql.Query.SqlReadJournal.Identifier);
             Console.WriteLine($"{Akka.Persistence.Query.Offset.NoOffset()} {typeof(LinqToDB.DataOptions)}");
-            """, packed.ReferenceTo(package), other);
+            """, packed.ReferenceTo(package), packed.ReferenceTo("ActorCluster.SqlJournal"), other);
         await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
 
         var output = await PackedClone.RunAsync(app, "dotnet", [$"bin/Debug/net11.0/{name}.dll", .. Docs.ShownProgram.OneNodeOnFreePorts]);
