@@ -3,8 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using K4os.Compression.LZ4.Streams;
 using Snappier;
-using ZstdSharp;
-using ZstdSharp.Unsafe;
 
 namespace ActorCluster.IO;
 
@@ -39,7 +37,7 @@ internal static class Decompression
                 1 => Read(new GZipStream(new MemoryStream(packed.ToArray()), CompressionMode.Decompress), room),
                 2 => ReadSnappy(packed.Span, room),
                 3 => Read(LZ4Stream.Decode(new MemoryStream(packed.ToArray())), room),
-                Zstd => ReadZstd(packed.Span, room),
+                Zstd => ReadZstd(packed, room),
                 _ => throw new FormatException($"there is no compression of type {codec}"),
             };
             return length <= maxBytes ? room[..length].ToArray() : null;
@@ -84,16 +82,23 @@ internal static class Decompression
             (uint)Snappy.GetUncompressedLength(block) >= room.Length ? room.Length : Snappy.Decompress(block, room);
     }
 
-    private static int ReadZstd(ReadOnlySpan<byte> packed, Span<byte> room)
+    /// <summary>
+    /// Every member must be able to read a stored batch, so one call decides what is valid. A stream would ignore bytes after the last
+    /// frame, and refuse a frame with a large window.
+    /// </summary>
+    private static int ReadZstd(ReadOnlyMemory<byte> packed, Span<byte> room)
     {
-        using var decompressor = new Decompressor();
-        try
+        if (ZstandardDecoder.TryDecompress(packed.Span, room, out var length))
         {
-            return decompressor.Unwrap(packed, room);
+            return length;
         }
-        catch (ZstdException cause) when (cause.Code == ZSTD_ErrorCode.ZSTD_error_dstSize_tooSmall)
+
+        // That call does not say why it has failed. Records that fill the buffer are too large.
+        if (Read(new ZstandardStream(new MemoryStream(packed.ToArray()), CompressionMode.Decompress), room) == room.Length)
         {
             return room.Length;
         }
+
+        throw new InvalidDataException("it is not a sequence of whole Zstandard frames");
     }
 }
