@@ -1,13 +1,22 @@
-using System.Runtime.InteropServices;
-
 namespace ActorCluster.IO;
 
 /// <summary>Gives an immutable file a second name.</summary>
 internal static class HardLink
 {
     /// <summary>Returns false if the name is taken, or the file system refuses the link.</summary>
-    public static bool TryCreate(string existing, string name) =>
-        OperatingSystem.IsWindows() ? CreateOnWindows(name, existing, 0) : Link(existing, name) == 0;
+    public static bool TryCreate(string existing, string name)
+    {
+        try
+        {
+            File.CreateHardLink(name, existing);
+            return true;
+        }
+        catch (Exception refusal) when (refusal is IOException or UnauthorizedAccessException)
+        {
+            // Each caller then copies or renames the file, which reports a fault of the disk.
+            return false;
+        }
+    }
 
     /// <summary>Falls back to a flushed copy if the file system has no hard links, or the names are on different ones.</summary>
     public static void CreateOrCopy(string existing, string name)
@@ -40,10 +49,4 @@ internal static class HardLink
             DiskNames.Delete(part);
         }
     }
-
-    [DllImport("libc", EntryPoint = "link")]
-    private static extern int Link([MarshalAs(UnmanagedType.LPUTF8Str)] string existing, [MarshalAs(UnmanagedType.LPUTF8Str)] string name);
-
-    [DllImport("kernel32", EntryPoint = "CreateHardLinkW", CharSet = CharSet.Unicode)]
-    private static extern bool CreateOnWindows(string name, string existing, nint security);
 }
