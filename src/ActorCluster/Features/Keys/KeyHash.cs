@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
@@ -9,19 +10,21 @@ internal static class KeyHash
 {
     public static uint Of(KeyReader keys, Revision through, CancellationToken cancellation)
     {
-        var hash = 0u;
+        var hash = Crc32C.Begin();
         foreach (var version in keys.Versions(keys.Resolve(through)))
         {
             cancellation.ThrowIfCancellationRequested();
-            hash = Append(hash, version);
+            Append(hash, version);
         }
 
-        return hash;
+        return hash.GetCurrentHashAsUInt32();
     }
 
-    private static uint Append(uint hash, Core.Kv.KeyValue pair)
+    private static void Append(Crc32 hash, Core.Kv.KeyValue pair)
     {
         ReadOnlySpan<long> numbers = [pair.Key.Length, pair.CreateRevision.Value, pair.ModRevision.Value, pair.Version, pair.Lease];
-        return Crc32C.Append(Crc32C.Append(Crc32C.Append(hash, MemoryMarshal.AsBytes(numbers)), pair.Key.Span), pair.Value.Span);
+        hash.Append(MemoryMarshal.AsBytes(numbers));
+        hash.Append(pair.Key.Span);
+        hash.Append(pair.Value.Span);
     }
 }

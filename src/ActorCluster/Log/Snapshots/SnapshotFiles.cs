@@ -132,13 +132,15 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     {
         file.Position = 0;
         var buffer = new byte[1 << 20];
-        var (crc, left) = (0u, file.Length - ChecksumSize);
+        var hash = Crc32C.Begin();
+        var left = file.Length - ChecksumSize;
         while (left > 0 && file.Read(buffer, 0, (int)Math.Min(buffer.Length, left)) is > 0 and var read)
         {
-            crc = Crc32C.Append(crc, buffer.AsSpan(0, read));
+            hash.Append(buffer.AsSpan(0, read));
             left -= read;
         }
 
+        var crc = hash.GetCurrentHashAsUInt32();
         var end = buffer.AsSpan(0, ChecksumSize);
         return left == 0 && file.ReadAtLeast(end, ChecksumSize, throwOnEndOfStream: false) == ChecksumSize && BinaryPrimitives.ReadUInt32LittleEndian(end) == crc
             ? crc

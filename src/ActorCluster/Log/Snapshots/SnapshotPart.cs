@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Snapshots;
@@ -7,16 +8,18 @@ namespace ActorCluster.Snapshots;
 internal sealed class SnapshotPart(ISnapshotFolder folder, string partName, string name) : IDisposable
 {
     private readonly PartFile _file = new(folder, partName);
-    private uint _crc;
+    private readonly Crc32 _crc = Crc32C.Begin();
     private uint _lastBytes;
 
     /// <summary>Bytes written.</summary>
     public long Length => _file.Length;
 
+    private uint Checksum => _crc.GetCurrentHashAsUInt32();
+
     /// <summary>Writes the next bytes of the state.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        _crc = Crc32C.Append(_crc, bytes);
+        _crc.Append(bytes);
         _file.Write(bytes);
     }
 
@@ -24,17 +27,17 @@ internal sealed class SnapshotPart(ISnapshotFolder folder, string partName, stri
     public SnapshotInfo Complete(SnapshotId id, Configuration at)
     {
         Span<byte> end = stackalloc byte[SnapshotFiles.ChecksumSize];
-        BinaryPrimitives.WriteUInt32LittleEndian(end, _crc);
+        BinaryPrimitives.WriteUInt32LittleEndian(end, Checksum);
         _file.Write(end);
         _file.Publish(name);
-        return new SnapshotInfo(id, at, Length, _crc);
+        return new SnapshotInfo(id, at, Length, Checksum);
     }
 
     /// <summary>Writes the next bytes of a file that comes from another member, its checksum at the end included.</summary>
     public void Append(ReadOnlySpan<byte> bytes, SnapshotInfo of)
     {
         var state = (int)Math.Clamp(of.Size - SnapshotFiles.ChecksumSize - Length, 0, bytes.Length);
-        _crc = Crc32C.Append(_crc, bytes[..state]);
+        _crc.Append(bytes[..state]);
         _file.Write(bytes);
         foreach (var octet in bytes[Math.Max(0, bytes.Length - SnapshotFiles.ChecksumSize)..])
         {
@@ -43,7 +46,7 @@ internal sealed class SnapshotPart(ISnapshotFolder folder, string partName, stri
     }
 
     /// <summary>Whether all of another member's file has arrived, with the right checksum.</summary>
-    public bool IsWhole(SnapshotInfo info) => Length == info.Size && _crc == info.Checksum && _lastBytes == info.Checksum;
+    public bool IsWhole(SnapshotInfo info) => Length == info.Size && Checksum == info.Checksum && _lastBytes == info.Checksum;
 
     /// <summary>Opens the bytes that are written so far.</summary>
     public Stream Open() => _file.Open();

@@ -11,13 +11,14 @@ public sealed class Crc32CTests
     {
         var bytes = new byte[20_000];
         new Random(1).NextBytes(bytes);
-        var whole = Crc32C.Of(bytes);
+        var inParts = Crc32C.Begin();
         var register = uint.MaxValue;
         for (var length = 1; length <= bytes.Length; length++)
         {
             register = BitOperations.Crc32C(register, bytes[length - 1]);
             Assert.Equal(~register, Crc32C.Of(bytes.AsSpan(0, length)));
-            Assert.Equal(whole, Crc32C.Append(~register, bytes.AsSpan(length)));
+            inParts.Append(bytes.AsSpan(length - 1, 1));
+            Assert.Equal(~register, inParts.GetCurrentHashAsUInt32());
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
 
     /// <summary>The records come in no fixed order.</summary>
     public static long HashOf(IEnumerable<SideRecord> side, string keyId) =>
-        (uint)Core.StableId.Of([keyId]) + side.Sum(record => (long)Crc32C.Append(0, record.Encode().Span));
+        (uint)Core.StableId.Of([keyId]) + side.Sum(record => (long)Crc32C.Of(record.Encode().Span));
 
     /// <summary>Shares chunks only with the newest base, which <see cref="Retention"/> never deletes, and only under one key.</summary>
     public async Task<BaseName> UploadAsync(IReadOnlyList<SideRecord> side, string keyId, long nowUnixMs, CancellationToken cancellation)

@@ -44,6 +44,13 @@ internal readonly record struct RecordHeader(int BodyBytes, uint BodyChecksum, i
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[CheckedBytes..], ChecksumOf(bytes, segment, position));
     }
 
-    private static uint ChecksumOf(ReadOnlySpan<byte> bytes, long segment, long position) =>
-        Crc32C.Append((uint)segment ^ (uint)position, bytes[..CheckedBytes]);
+    private static uint ChecksumOf(ReadOnlySpan<byte> bytes, long segment, long position)
+    {
+        // A CRC that continues from a seed equals the plain CRC of the bytes with that seed XORed into their first four.
+        Span<byte> seeded = stackalloc byte[CheckedBytes];
+        bytes[..CheckedBytes].CopyTo(seeded);
+        var seed = (uint)segment ^ (uint)position;
+        BinaryPrimitives.WriteUInt32LittleEndian(seeded, BinaryPrimitives.ReadUInt32LittleEndian(seeded) ^ seed);
+        return Crc32C.Of(seeded);
+    }
 }
