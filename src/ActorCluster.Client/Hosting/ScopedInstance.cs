@@ -1,5 +1,6 @@
 using System.Reflection;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -90,9 +91,9 @@ internal static class ScopedInstance
         {
             var scope = services.CreateAsyncScope();
             await using var disposing = scope.ConfigureAwait(false);
-            await create(scope.ServiceProvider).ConfigureAwait(false);
+            await create(NodeResolution.Watch(scope.ServiceProvider)).ConfigureAwait(false);
         }
-        catch (InvalidOperationException missing) when (IsOfContainer(missing) && !IsReentry(missing))
+        catch (InvalidOperationException missing) when (IsOfContainer(missing))
         {
             var lacksStore = missing.Message.Contains(typeof(IAggregateStore<>).Name, StringComparison.Ordinal);
             return $"{subject} cannot run: {missing.Message}{(lacksStore ? " AddAggregate<T>() adds a store." : "")}";
@@ -107,15 +108,7 @@ internal static class ScopedInstance
         return null;
     }
 
-    /// <summary>
-    /// Whether the container has refused a singleton because this thread is already making it, as when a node validates its host. Only the
-    /// text tells that from a cycle of constructors, whose path it shows.
-    /// </summary>
-    public static bool IsReentry(Exception failure) => failure is InvalidOperationException && IsOfContainer(failure)
-        && failure.Message.Contains("circular dependency", StringComparison.Ordinal)
-        && !failure.Message.Contains("->", StringComparison.Ordinal);
-
-    private static bool IsOfContainer(Exception failure) => failure is not ObjectDisposedException
+    public static bool IsOfContainer(Exception failure) => failure is InvalidOperationException and not ObjectDisposedException
         && failure.Source?.StartsWith(typeof(ServiceCollection).Namespace!, StringComparison.Ordinal) == true;
 
     private static string NameOf(Type service)

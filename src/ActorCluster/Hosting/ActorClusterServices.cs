@@ -38,6 +38,7 @@ public static class ActorClusterServices
             ? new HostedNode(options, provider)
             : throw new NotSupportedException("a check starts no node, so its code can use only IActorCluster and the parts of that"));
         services.AddClusterApi(provider => provider.GetRequiredService<HostedNode>().CreateClient());
+        NodeResolution.AddTo(services);
         Add(node => node);
         Add<ICircuitBreakers>(node => node.Breakers);
         services.AddHostedService<NodeService>();
@@ -47,7 +48,7 @@ public static class ActorClusterServices
 
         void Add<T>(Func<ClusterNode, T> part)
             where T : class =>
-            services.TryAddSingleton(provider => part(provider.GetRequiredService<HostedNode>().Node));
+            services.TryAddSingleton(provider => part(provider.GetRequiredService<HostedNode>().Resolve()));
     }
 
     /// <summary>

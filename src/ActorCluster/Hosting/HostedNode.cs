@@ -45,6 +45,7 @@ internal sealed class HostedNode : IAsyncDisposable
     private readonly ValueSerializer _values;
     private readonly Lazy<ClusterNode> _node;
     private volatile bool _mustValidateOptions;
+    private volatile bool _isResolving;
 
     /// <exception cref="SettingsException">The settings are wrong: all errors at once.</exception>
     public HostedNode(ActorClusterOptions options, IServiceProvider services)
@@ -109,6 +110,26 @@ internal sealed class HostedNode : IAsyncDisposable
     /// <summary>Null until the node has started.</summary>
     public ClusterNode? Started => _node.IsValueCreated ? _node.Value : null;
 
+    /// <summary>As <see cref="Node"/>, for a caller that may be a service under construction: see <see cref="NodeResolution"/>.</summary>
+    public ClusterNode Resolve()
+    {
+        if (Started is { } started)
+        {
+            return started;
+        }
+
+        var wasResolving = _isResolving;
+        _isResolving = true;
+        try
+        {
+            return Node;
+        }
+        finally
+        {
+            _isResolving = wasResolving;
+        }
+    }
+
     public ActorClusterClient CreateClient()
     {
         if (Started is { } node)
@@ -116,7 +137,7 @@ internal sealed class HostedNode : IAsyncDisposable
             return node.CreateClient();
         }
 
-        var calls = new ClusterCalls(new DeferredTransport(() => Node), ClusterCalls.RetryTime(null), () => Node.CredentialsForMembers());
+        var calls = new ClusterCalls(new DeferredTransport(Resolve), ClusterCalls.RetryTime(null), () => Resolve().CredentialsForMembers());
         return new(calls with { Values = _values, FollowsScope = true });
     }
 
@@ -180,7 +201,7 @@ internal sealed class HostedNode : IAsyncDisposable
         {
             StartWithoutContext(() => HostValidation.ValidateOptionsAsync(_services)).GetAwaiter().GetResult();
         }
-        catch (InvalidOperationException needed) when (ScopedInstance.IsReentry(needed))
+        catch (InvalidOperationException needed) when (_isResolving && ScopedInstance.IsOfContainer(needed))
         {
             WarnOfEarlyTakeover(needed);
         }
@@ -194,11 +215,12 @@ internal sealed class HostedNode : IAsyncDisposable
     private Action<IReadOnlyDictionary<string, string>>? ValidateWork()
     {
         _isValidating.Value = true;
+        NodeResolution.IsInProgress = _isResolving;
         try
         {
             return StartWithoutContext(() => HostValidation.ValidateWorkAsync(_services)).GetAwaiter().GetResult();
         }
-        catch (Exception needed) when (needed is NodeNeededException || ScopedInstance.IsReentry(needed))
+        catch (Exception needed) when (needed is NodeNeededException || NodeResolution.Excuses(needed))
         {
             WarnOfEarlyTakeover(needed);
             return null;
@@ -206,11 +228,10 @@ internal sealed class HostedNode : IAsyncDisposable
         finally
         {
             _isValidating.Value = false;
+            NodeResolution.IsInProgress = false;
         }
     }
 
     private void WarnOfEarlyTakeover(Exception cause) =>
         _services.GetService<ILogger<HostedNode>>()?.LogWarning(cause, "The node takes over before its host is fully validated");
-
-    private sealed class NodeNeededException() : Exception("a service needs the node while the host is validated for its takeover");
 }

@@ -91,6 +91,31 @@ public sealed class SuccessorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_successor_takes_over_although_an_activity_needs_the_singleton_that_is_resolving_the_node()
+    {
+        var old = await StartProductionAsync();
+        await Builds.ClusterOf(old).Keys.PutAsync("last", "1");
+        var build = Good.And(services => services
+            .AddSingleton<NodeUser>().AddHostedService(host => host.GetRequiredService<NodeUser>())
+            .AddWorkflows(tasks => tasks.AddActivity<AskUser>()));
+
+        var next = await _builds.StartAsync(build);
+
+        Assert.NotNull(await Builds.ClusterOf(next).Keys.GetAsync("last"));
+    }
+
+    [Fact]
+    public async Task A_successor_with_a_cycle_through_a_factory_never_asks_the_old_instance()
+    {
+        await StartProductionAsync();
+        var build = Good.And(services => services
+            .AddSingleton(host => new Relay(host.GetRequiredService<Relay>())).AddWorkflows(tasks => tasks.AddActivity<Relay>()));
+
+        Assert.Contains("circular", await _builds.RefusalOfAsync(build));
+        Assert.DoesNotContain(_builds.Log.Lines, line => line.Contains(Asked));
+    }
+
+    [Fact]
     public async Task A_renamed_service_takes_over_only_once_it_declares_that()
     {
         var old = await StartProductionAsync();
@@ -182,6 +207,11 @@ public sealed class SuccessorTests : IDisposable
     private sealed class Inspect(ClusterNode node) : TaskActivity<string, string>
     {
         public override Task<string> RunAsync(TaskActivityContext context, string input) => Task.FromResult($"{node.Name}");
+    }
+
+    private sealed class AskUser(NodeUser user) : TaskActivity<string, bool>
+    {
+        public override Task<bool> RunAsync(TaskActivityContext context, string input) => Task.FromResult(user.ExecuteTask is not null);
     }
 
     private sealed class NodeUser(ClusterNode node) : BackgroundService
