@@ -313,7 +313,7 @@ public static class DbContextServices
         });
         if (spaces is { OnlyName: null })
         {
-            services.AddHostedService<ScopeRequirement>();
+            ScopeRequirement.AddTo(services);
         }
 
         if (spaces is not null)

@@ -13,5 +13,5 @@ public static class ActorClusterSpaceServices
     /// Administration, <see cref="IActorCluster.InSpace"/> and the default space's own handlers need no scope. A host whose
     /// registrations serve a pattern of spaces has this rule without the call.
     /// </summary>
-    public static IServiceCollection RequireSpaceScope(this IServiceCollection services) => services.AddHostedService<ScopeRequirement>();
+    public static IServiceCollection RequireSpaceScope(this IServiceCollection services) => ScopeRequirement.AddTo(services);
 }

@@ -11,6 +11,8 @@ namespace ActorCluster.Client.Hosting.Checks;
 /// <summary>Runs the <see cref="CheckedPart"/>s of a host that has not started in each of their spaces, and prints the results.</summary>
 internal sealed class CheckCommand(IServiceProvider services, TextWriter output, TextWriter progress)
 {
+    private const string Startup = "startup";
+
     private readonly List<CheckResult> _results = [];
 
     /// <returns>The exit code.</returns>
@@ -129,6 +131,8 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
             await RunOnceAsync(part.Subject, part.RunAsync).ConfigureAwait(false);
         }
 
+        await ValidateHostedWorkAsync().ConfigureAwait(false);
+
         async Task RunOnceAsync(string subject, Func<CheckRun, Task> check)
         {
             var run = new CheckRun(cluster, space: null, sample, progress, cancellation) { Build = build };
@@ -150,10 +154,32 @@ internal sealed class CheckCommand(IServiceProvider services, TextWriter output,
         }
         catch (Exception mistake) when (mistake is InvalidOperationException or OptionsValidationException or AggregateException)
         {
-            _results.Add(new("startup", Space: null, CheckOutcome.Break, $"the service would not start: {mistake.Message}", 0, []));
+            AddFailedStart(mistake);
             return null;
         }
     }
+
+    /// <summary>This comes last, because a host that serves tenants then refuses the check's calls in its own space.</summary>
+    private async Task ValidateHostedWorkAsync()
+    {
+        // A part may have found the same mistake.
+        if (_results.Exists(each => each.Subject == Startup))
+        {
+            return;
+        }
+
+        try
+        {
+            await HostValidation.ValidateHostedWorkAsync(services).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException mistake)
+        {
+            AddFailedStart(mistake);
+        }
+    }
+
+    private void AddFailedStart(Exception mistake) =>
+        _results.Add(new(Startup, Space: null, CheckOutcome.Break, $"the service would not start: {mistake.Message}", 0, []));
 
     /// <summary>A part that fails leaves the others to run. The application's code and its database can throw anything.</summary>
     private async Task TryAsync(string subject, string? space, Func<Task> check, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Client.Hosting.Spaces;
@@ -8,6 +9,12 @@ internal sealed class ScopeRequirement : IHostedService
 {
     /// <summary>A host constructs all its services before it starts the first, so their order does not matter.</summary>
     public ScopeRequirement(IServiceProvider services) => Impose(services);
+
+    public static IServiceCollection AddTo(IServiceCollection services)
+    {
+        services.TryAddSingleton<ScopeRequirement>();
+        return services.AddHostedService(host => host.GetRequiredService<ScopeRequirement>());
+    }
 
     public static void Impose(IServiceProvider services)
     {
