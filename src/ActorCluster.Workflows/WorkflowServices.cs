@@ -102,6 +102,9 @@ public static class WorkflowServices
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
             .Validate(PutStepsFirst);
+
+        // By default, the SDK logs each line under its own category and again under an older one.
+        services.Configure<DurableTaskWorkerOptions>(worker.Name, options => options.Logging.UseLegacyCategories = false);
         return worker;
     }
 

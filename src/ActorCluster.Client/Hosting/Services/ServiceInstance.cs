@@ -21,6 +21,12 @@ internal sealed class ServiceInstance(
     /// <summary>Consumers join within moments, so a probe waits for them. A probe's usual timeout is a second.</summary>
     private static readonly TimeSpan AcceptanceWait = TimeSpan.FromMilliseconds(800);
 
+    /// <summary>
+    /// The host logs each unhealthy result as an error, so a probe waits for a start that is going well. A probe that gives up first has
+    /// the same effect as an unhealthy result, and is not logged.
+    /// </summary>
+    private static readonly TimeSpan OrdinaryStart = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan AcceptancePoll = TimeSpan.FromMilliseconds(20);
     private static readonly WorkProblem Waiting = new(ProblemCause.Cluster, "the cluster has not accepted it yet");
 
@@ -29,6 +35,9 @@ internal sealed class ServiceInstance(
 
     private readonly ILogger _log = loggers.CreateLogger(InstanceReporter.LogCategory);
     private volatile bool _isAccepted;
+    private volatile Stopwatch? _sinceStart;
+
+    private bool IsOrdinaryStart => _sinceStart?.Elapsed < OrdinaryStart;
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -37,7 +46,11 @@ internal sealed class ServiceInstance(
     }
 
     /// <inheritdoc cref="ServiceContract.StartAsync"/>
-    public Task StartAsync(CancellationToken cancellationToken) => contract.StartAsync(cancellationToken);
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await contract.StartAsync(cancellationToken).ConfigureAwait(false);
+        _sinceStart = Stopwatch.StartNew();
+    }
 
     /// <exception cref="InvalidOperationException">Another service owns one of this service's names.</exception>
     public async Task StartedAsync(CancellationToken cancellationToken)
@@ -81,6 +94,11 @@ internal sealed class ServiceInstance(
     /// <summary>Once accepted, an instance is only degraded: if all instances lose their database, they must still get commands.</summary>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        while (reporter.Stage == InstanceStage.Starting && IsOrdinaryStart)
+        {
+            await Task.Delay(AcceptancePoll, cancellationToken).ConfigureAwait(false);
+        }
+
         var failure = context.Registration.FailureStatus;
         if (reporter.Stage != InstanceStage.Running)
         {
@@ -108,7 +126,9 @@ internal sealed class ServiceInstance(
         while (true)
         {
             List<WorkPart> parts = [.. work.SelectMany(each => each.Unaccepted)];
-            if (parts.Count == 0 || parts.Exists(part => part.Problem is not null) || Stopwatch.GetElapsedTime(began) > AcceptanceWait)
+            var isDecided = parts.Count == 0 || parts.Exists(part => part.Problem is not null);
+            var mayWait = IsOrdinaryStart || Stopwatch.GetElapsedTime(began) <= AcceptanceWait;
+            if (isDecided || !mayWait)
             {
                 return parts;
             }
