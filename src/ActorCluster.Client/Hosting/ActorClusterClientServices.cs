@@ -88,6 +88,7 @@ public static class ActorClusterClientServices
         services.TryAddSingleton<HostCluster.Made>();
         services.AddSingleton<IActorCluster>(provider =>
         {
+            JsonReflection.Require();
             var client = provider.GetRequiredService<CheckedCluster>().Client ?? create(provider);
             Configure(client.Calls.State, provider);
             if (provider.GetService<ServiceIdentity>() is not null)

@@ -2,6 +2,7 @@ using ActorCluster.Admission;
 using ActorCluster.Archive;
 using ActorCluster.Archive.Handovers;
 using ActorCluster.Archive.Succession;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
@@ -78,6 +79,7 @@ public sealed partial class ClusterNode
         NodePlatform? platform = null,
         FirstStart? first = null)
     {
+        JsonReflection.Require();
         platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
         Exposure.RequireProtection(settings);

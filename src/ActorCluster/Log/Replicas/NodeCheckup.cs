@@ -88,11 +88,6 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
             warnings.Add($"connections of clients were refused or closed, as only {OpenFiles.Limit} files may be open: raise 'ulimit -n'");
         }
 
-        if (!System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault)
-        {
-            warnings.Add("JsonSerializerIsReflectionEnabledByDefault is false in this application: most HTTP routes and sagas fail");
-        }
-
         Heap?.Check();
         if (Heap?.Problem is { } full)
         {
