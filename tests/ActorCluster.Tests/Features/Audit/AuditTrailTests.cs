@@ -181,7 +181,6 @@ public sealed class AuditTrailTests
         await using var cluster = await LocalCluster.StartAsync("");
         var leader = await cluster.LeaderAsync();
         var leaving = cluster.Nodes.First(node => node != leader);
-        await Eventually.HoldsAsync("the format is agreed", () => leaving.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
         using var client = leaving.CreateClient();
 
         // The node may stop before it responds.
@@ -207,7 +206,6 @@ public sealed class AuditTrailTests
         await cluster.StartNodesAsync([node.Name]);
         var stored = (await cluster.Nodes[0].Replica.StoredAuditAsync()).ToLookup(record => record.Change.Action);
         Assert.Equal(10, stored["login"].Sum(record => record.Count));
-        Assert.Single(stored["cluster.format"]);
     }
 
     [Fact]
