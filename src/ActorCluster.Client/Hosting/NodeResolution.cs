@@ -27,10 +27,13 @@ internal static class NodeResolution
         services.AddTransient(typeof(Plan<>)).AddTransient<PlanEnd>(_ => throw new PlannedException());
 
     /// <summary>Whether a failure may only mean that the container is already making a singleton.</summary>
-    public static bool Excuses(Exception failure) => IsInProgress && ScopedInstance.IsOfContainer(failure);
+    public static bool Excuses(Exception failure) => IsInProgress && ScopedInstance.IsOfContainer(failure) && !IsMissingService(failure);
 
     /// <summary>Returns services that throw a <see cref="NodeNeededException"/> instead of an excused failure.</summary>
     public static IServiceProvider Watch(IServiceProvider scope) => IsInProgress ? new WatchedServices(scope) : scope;
+
+    /// <summary>A factory's <c>GetRequiredService</c> throws from the abstractions, and no plan can see into a factory.</summary>
+    private static bool IsMissingService(Exception failure) => failure.Source == typeof(IServiceCollection).Assembly.GetName().Name;
 
     private sealed class WatchedServices(IServiceProvider scope) : IKeyedServiceProvider
     {

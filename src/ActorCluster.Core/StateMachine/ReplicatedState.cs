@@ -58,7 +58,7 @@ internal sealed partial class ReplicatedState
         _events = new EventStore(store);
         _sagas = new SagaStore(store);
         _actors = new ActorState(store);
-        Counts = new StateCounts(_kv, _events, _sagas, _actors) { IsBlank = true };
+        Counts = new StateCounts(_kv, _events, _sagas, _actors);
         Context = CreateContext(store);
     }
 
@@ -222,7 +222,6 @@ internal sealed partial class ReplicatedState
     public ApplyResult Apply(EntryId id, Command command)
     {
         ApplyNothing(id);
-        Counts.IsBlank = false;
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
         _readCommit = command.ReadCommit;
         if (IsReplayingOverLoss)

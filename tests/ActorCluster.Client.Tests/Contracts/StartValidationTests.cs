@@ -47,6 +47,11 @@ public sealed class StartValidationTests(EventNode node) : IClassFixture<EventNo
 #pragma warning restore SYSLIB0066
 
     [Fact]
+    public Task An_asynchronous_validator_beside_the_built_in_one_fails_the_start_and_the_check() => AssertRefusedAsync(
+        "no quota",
+        Good.And(services => services.AddSingleton<IAsyncStartupValidator, QuotaValidator>().AddOptions<HostOptions>().ValidateOnStart()));
+
+    [Fact]
     public Task A_worker_without_spaces_beside_tenants_fails_the_start_and_the_check() => AssertRefusedAsync(
         "must name its spaces",
         new(services => services.RequireSpaceScope().AddWorkflows(tasks => tasks.AddActivityFunc<int, int>("echo", (_, value) => value))));
@@ -108,6 +113,11 @@ public sealed class StartValidationTests(EventNode node) : IClassFixture<EventNo
 #pragma warning restore SYSLIB0066
     {
         public void Validate() => throw new InvalidOperationException("no licence");
+    }
+
+    private sealed class QuotaValidator : IAsyncStartupValidator
+    {
+        public Task ValidateAsync(CancellationToken cancellationToken) => Task.FromException(new InvalidOperationException("no quota"));
     }
 
     private sealed class WorkerLog : ILoggerProvider, ILogger

@@ -115,6 +115,23 @@ public sealed class SuccessorTests : IDisposable
         Assert.DoesNotContain(_builds.Log.Lines, line => line.Contains(Asked));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_successor_that_takes_the_node_and_lacks_a_registration_never_asks_the_old_instance(bool isInValidator)
+    {
+        await StartProductionAsync();
+        var validating = Good.And(services => services.AddOptions<MailOptions>().Validate<HttpClient>((_, _) => true).ValidateOnStart());
+        var making = Good.And(services => services
+            .AddSingleton(host => new Notify(host.GetRequiredService<HttpClient>())).AddWorkflows(tasks => tasks.AddActivity<Notify>()));
+
+        var lack = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => StartAsync(isInValidator ? validating : making, takesNode: true));
+
+        Assert.Contains("HttpClient", lack.Message);
+        Assert.DoesNotContain(_builds.Log.Lines, line => line.Contains(Asked));
+    }
+
     [Fact]
     public async Task A_renamed_service_takes_over_only_once_it_declares_that()
     {
