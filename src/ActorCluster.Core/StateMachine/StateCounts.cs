@@ -38,9 +38,6 @@ internal sealed class StateCounts
     /// <summary>False in a new member, which does not know yet whether its log begins with a backup.</summary>
     public bool HasApplied => Context.Entry.Index.Value > 0;
 
-    /// <summary>Whether the state has begun empty, and has applied no command. A state from a snapshot or a backup is not blank.</summary>
-    public bool IsBlank { get; set; }
-
     /// <summary>The stored <see cref="StateMachine.Restoring.Ancestry"/>; null unless the state comes from a backup.</summary>
     public ulong? Ancestry { get; set; }
 

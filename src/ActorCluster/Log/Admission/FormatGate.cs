@@ -41,7 +41,9 @@ internal sealed class FormatGate(
     /// <summary>Records who has ended the way back to the previous release. Null in a named space.</summary>
     public FormatAudit? Audit { get; init; }
 
-    /// <summary>Whether this is the default space, and its log has no command yet as far as this node has applied it.</summary>
+    /// <summary>
+    /// Whether this node has just founded the cluster. An empty log does not prove that, because registers and shared data are beside it.
+    /// </summary>
     public Func<bool> IsNewCluster { get; init; } = () => false;
 
     /// <summary>Whether this node has applied any agreement.</summary>
@@ -80,7 +82,8 @@ internal sealed class FormatGate(
     /// A new cluster has no data for the previous release to open. Its founders have just met, so only an answer keeps it at the minimum,
     /// and a founder that has failed since does not.
     /// </summary>
-    private bool BeginsAtLatest => IsNewCluster() && !Array.Exists(MembersBelow(LogFormat.Known), _answers.ContainsKey);
+    private bool BeginsAtLatest =>
+        !HasAgreement && IsNewCluster() && !Array.Exists(MembersBelow(LogFormat.Known), _answers.ContainsKey);
 
     private NodeId[] Members => [peers.Self, .. peers.Others];
 

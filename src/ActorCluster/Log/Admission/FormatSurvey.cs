@@ -40,6 +40,7 @@ internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fau
     }
 
     private static string ProblemOf(IEnumerable<NodeId> members) =>
-        $"this release needs log format {LogFormat.Minimum}, but the release or the hold-log-format of {string.Join(", ", members)} keeps "
-        + $"the data below it: first run 0.{LogFormat.Minimum}.0 without a hold on every node, or stop all nodes before you upgrade them";
+        $"{string.Join(", ", members)} runs a release before 0.{LogFormat.Minimum}.0, or holds log format {LogFormat.Minimum - 1}. "
+        + $"This release needs format {LogFormat.Minimum}: first run 0.{LogFormat.Minimum}.0 without a hold on every node, "
+        + "or stop all nodes before you upgrade them";
 }

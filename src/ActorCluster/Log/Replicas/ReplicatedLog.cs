@@ -154,7 +154,7 @@ internal sealed class ReplicatedLog : IReplica
             SubmitAsync)
         {
             Cluster = replica.IsDefault ? null : node.Default.Formats,
-            IsNewCluster = () => replica.IsDefault && View.Counts is { HasApplied: true, IsBlank: true },
+            IsNewCluster = () => replica.IsDefault && View.HasFoundedEmptyLog,
             Audit = replica.IsDefault ? new(replica.Audit, replica.Scope.Log) : null,
         };
         var room = new StorageLimits(

@@ -25,6 +25,8 @@ internal sealed partial class NodeView
 
         public StalenessTracker Staleness { set => view.Staleness = value; }
 
+        public bool HasFoundedEmptyLog { set => view.HasFoundedEmptyLog = value; }
+
         public TimeSpan CommittedAt { set => Volatile.Write(ref view._committedAt, value.Ticks); }
 
         public MemberPart Member

@@ -39,6 +39,9 @@ internal sealed partial class NodeView(NodeId name)
     /// </summary>
     public StalenessTracker? Staleness { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    /// <summary>Whether this member has founded its log since it started, and without a backup.</summary>
+    public bool HasFoundedEmptyLog { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>
     /// The cluster's ID from the journal; 0 until the journal is read, or if it comes from a release that did not record the ID. Written by
     /// the member's actor.

@@ -62,6 +62,21 @@ public sealed class RollbackTests : IAsyncLifetime
         await Eventually.HoldsAsync("the members have agreed", () => cluster.Nodes[0].Replica.Formats.HasAgreedOn(LogFormat.Known));
     }
 
+    /// <summary>The previous release's log can be empty although its cluster has registers or shared data.</summary>
+    [Fact]
+    public async Task A_cluster_is_new_only_to_the_node_that_has_just_founded_it()
+    {
+        NodeId[] members = [new("n1")];
+        await using var cluster = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, members, "");
+        var first = cluster.Nodes[0];
+        await Eventually.HoldsAsync("the members have agreed", () => first.Replica.Formats.HasAgreement);
+        await cluster.KillAsync(first);
+        await cluster.StartNodesAsync(members);
+
+        Assert.True(first.Replica.Formats.IsNewCluster());
+        Assert.False(cluster.Nodes[0].Replica.Formats.IsNewCluster());
+    }
+
     /// <summary>Extend the program when a change touches what a program of the previous release does.</summary>
     [Fact]
     public async Task Under_a_hold_a_service_is_healthy_and_does_all_that_the_previous_release_could()

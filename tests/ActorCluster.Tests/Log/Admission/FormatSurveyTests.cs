@@ -28,6 +28,6 @@ public sealed class FormatSurveyTests
         running["n3"] = new(release, 0) { HoldsFormat = holds };
         await survey.RunAsync(default);
         Assert.Equal(NodeFailureKind.NotAdmitted, replica.Fault.Failure!.Kind);
-        Assert.Contains("hold-log-format of n3 keeps the data below it", replica.Fault.Failure.What);
+        Assert.Contains("n3 runs a release before", replica.Fault.Failure.What);
     }
 }

@@ -110,6 +110,23 @@ public sealed class FormatGateTests
     }
 
     [Fact]
+    public async Task An_agreement_that_arrives_while_the_members_are_asked_is_not_recorded_again()
+    {
+        var peers = new FakePeers((_, _) => AnswerAfterAgreement(), "n2");
+        var gate = new FormatGate(peers, () => _agreed, () => Task.CompletedTask, _ => Task.FromResult(Write("agreement")));
+
+        Assert.True(await gate.CanUseAsync(LogFormat.Known, default));
+
+        Assert.Empty(_log);
+
+        Abilities AnswerAfterAgreement()
+        {
+            _agreed = LogFormat.Known;
+            return new(LogFormat.Known, 0);
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_is_cut_off_does_not_fall_back_to_the_earlier_rules()
     {
         _isCutOff = true;
@@ -237,7 +254,7 @@ public sealed class FormatGateTests
         })
     {
         Cluster = cluster,
-        IsNewCluster = () => _isNew && _log.Count == 0,
+        IsNewCluster = () => _isNew,
     };
 
     private Abilities? AbilitiesOfPeer() => _formatOfPeer is { } format ? new(format, 0) { HoldsFormat = _peerHolds } : null;

@@ -71,6 +71,11 @@ internal sealed class RuleRunner(RoleParts parts)
             return;
         }
 
+        if (begin.IsNew && log.Base == EntryId.Zero)
+        {
+            _shown.HasFoundedEmptyLog = true;
+        }
+
         // After a failed write, the state machine may be ahead of the journal. Those entries are committed and will arrive again.
         var begins = begin.Replayed?.Last.Index ?? newest?.Last.Index ?? LogIndex.Zero;
         _replayed ??= begin.Replayed;
