@@ -134,10 +134,11 @@ public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
     private async Task<BackgroundProgram> BuildAndStartAsync(string[] packages)
     {
         await PackedClone.CompileAsync(_folder, ["build", "--nologo", "-v", "quiet", .. packages]);
+        var data = Directory.CreateDirectory(Path.Combine(_folder, "node-data")).FullName;
         return await BackgroundProgram.StartAsync(
             "Application started", _folder, "dotnet", "bin/Debug/net11.0/Service.dll", "--urls", $"http://{_addresses[0]}",
             $"--ActorCluster:Members:n1:Client={_addresses[1]}", $"--ActorCluster:Members:n1:Http={_addresses[2]}",
-            $"--ActorCluster:Members:n1:Remoting={_addresses[3]}");
+            $"--ActorCluster:Members:n1:Remoting={_addresses[3]}", $"--ActorCluster:DataDirectory={data}");
     }
 
     private async Task PlaceAsync(string order)
