@@ -74,7 +74,7 @@ public sealed class HandlerCommitLimitTests : ConsumerTestBase
         await using var local = await LocalCluster.OpenAsync(Directory.CreateTempSubdirectory().FullName, [new("n1")], "");
         await using var listener = await ClientListener.StartAsync(local.Nodes[0]);
         using var cluster = new ActorClusterClient($"{local.Nodes[0].Settings.Self.Client}");
-        using var worker = await JoinAsync<Writing>(cluster, options => options.Group = new() { MaxAttempts = 1 });
+        using var worker = await JoinAsync<Writing>(cluster, options => options.Group = new() { MaxAttempts = 1, BlockKey = false });
 
         await cluster.Topics.PublishAsync("t", [NewEvent.For("ann", new Debited(bytes)), NewEvent.For("ann", new Debited(5))]);
         await DrainedAsync(cluster);
