@@ -22,11 +22,13 @@ public sealed class WaitingForFixTests : ServiceDeployments
     [InlineData("thread")]
     public async Task Code_that_awaits_a_foreign_task_is_stalled_until_a_deployment_fixes_it(string mistake)
     {
+        // A load that ends before the code awaits it does not suspend the code, so these loads are slow.
+        var loadsMayEnd = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var broken = await DeployServiceAsync(tasks => Register(tasks, context => mistake switch
         {
             "delay" => new TaskCompletionSource().Task,
-            "load" => Cluster.Streams.Of<Shelf>().LoadAsync("cups"),
-            "load in a scope" => context.WithCompensationAsync(_ => Cluster.Streams.Of<Shelf>().LoadAsync("cups")),
+            "load" => LoadSlowlyAsync(),
+            "load in a scope" => context.WithCompensationAsync(_ => LoadSlowlyAsync()),
             "thread" => Task.Run(() => context.CallActivityAsync("step", "wrong")),
             _ => ConfiguredAsync(context),
         }));
@@ -34,11 +36,14 @@ public sealed class WaitingForFixTests : ServiceDeployments
 
         Assert.Contains("may await only its context's tasks", await ProblemAsync(WaitProblem.Stalled));
         await Log.WaitForAsync("Error: Workflow instance a of flow waits for other code");
+        loadsMayEnd.SetResult();
         await broken.StopAsync();
         await DeployServiceAsync(tasks => Register(tasks, context => mistake == "configured" ? Nothing(context) : Task.CompletedTask));
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
         Assert.Equal("first, last", Steps);
+
+        Task LoadSlowlyAsync() => Task.WhenAll(Cluster.Streams.Of<Shelf>().LoadAsync("cups"), loadsMayEnd.Task);
 
         static Task Nothing(TaskOrchestrationContext context) => context.CallActivityAsync("nothing");
 

@@ -50,7 +50,9 @@ public sealed class KeyOrderTests : ConsumerTestBase
         await host.Clock.SettleAsync();
 
         Assert.Equal([3, 2], Handled);
-        Assert.DoesNotContain(replica.Warnings(withCauses: true), text => text.Contains("dead letter"));
+
+        // The instance's own warning names the dead letter until its next report.
+        Assert.DoesNotContain(replica.Warnings(withCauses: true), text => text.StartsWith("Group g of t"));
     }
 
     [Theory]
