@@ -292,7 +292,8 @@ public sealed class ForgetTests
 
     private StreamForgotten Forget(string key, params string[] workflowIds)
     {
-        var result = _rig.Apply(new RequireKeys([]), ForgetStream.Decode(RetiredParts.Encode(new ForgetStream("people", key, workflowIds))));
+        var stored = RetiredParts.Encode(new ForgetStream("people", key, workflowIds));
+        var result = _rig.Apply(new RequireKeys([]), ForgetStream.Decode(stored));
         Assert.Null(result.Rejection);
         return (StreamForgotten)result.Results[1];
     }

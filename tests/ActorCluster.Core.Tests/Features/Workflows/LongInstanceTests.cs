@@ -12,7 +12,7 @@ public sealed class LongInstanceTests
 
     [Theory]
     [InlineData(LogFormat.Known, true)]
-    [InlineData(LogFormat.Known - 1, false)]
+    [InlineData(LogFormat.DeclaredOutcomes, false)]
     public void Only_the_newest_steps_beside_a_fan_out_get_their_turn_at_once(int format, bool isAtOnce)
     {
         var rig = new WorkflowRig(isRevised: false);
@@ -30,7 +30,7 @@ public sealed class LongInstanceTests
 
     [Theory]
     [InlineData(LogFormat.Known, 1)]
-    [InlineData(LogFormat.Known - 1, 2)]
+    [InlineData(LogFormat.DeclaredOutcomes, 2)]
     public void The_turns_of_a_long_instance_stay_with_one_worker_although_the_other_is_less_busy(int format, int expected)
     {
         var rig = new WorkflowRig(isRevised: false);
