@@ -33,6 +33,9 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <summary>Whether this is a checkpoint that is read for another member.</summary>
     public bool IsLent { get; init; }
 
+    /// <summary>Told when a write begins to wait for room on the disk.</summary>
+    public Action<string>? Warn { get; init; }
+
     /// <summary>How many deletions have reached RocksDB since the store was opened.</summary>
     public long Deletions { get; private set; }
 
@@ -210,8 +213,19 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
                     return;
                 }
 
-                var mayPass = failure.Contains("No space left") && attempt < FullDiskRetries;
-                Thread.Sleep(mayPass ? FullDiskPause : throw database.FailureOf(failure));
+                var isTransient = failure.Contains("No space left") && attempt < FullDiskRetries;
+                if (!isTransient)
+                {
+                    throw database.FailureOf(failure);
+                }
+
+                // The wait is long, and a node that is still loading its state has no other way to name the cause.
+                if (attempt == 0)
+                {
+                    Warn?.Invoke($"the store waits for room on the disk: {failure}");
+                }
+
+                Thread.Sleep(FullDiskPause);
             }
         }
         finally

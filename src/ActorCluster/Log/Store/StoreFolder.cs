@@ -11,7 +11,7 @@ namespace ActorCluster.Store;
 /// </summary>
 /// <param name="path">The folder.</param>
 /// <param name="memoryBytes">The native memory of each store.</param>
-/// <param name="warn">Reports files that cannot be deleted, and a file system that RocksDB cannot write.</param>
+/// <param name="warn">Reports files that cannot be deleted, a full disk, and a file system that RocksDB cannot write.</param>
 /// <param name="cacheOwner">Another folder, whose block cache these stores use too.</param>
 internal sealed class StoreFolder(string path, long memoryBytes, Action<string> warn, StoreFolder? cacheOwner = null) : IDisposable
 {
@@ -144,7 +144,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         {
             var bytes = fill?.Invoke(folder) ?? 0;
             var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles, isReadOnly) { Closed = () => Delete(folder) };
-            var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes, IsLent = isLent };
+            var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes, IsLent = isLent, Warn = warn };
             if (IsMeasured)
             {
                 store.BeginMeasuring();
