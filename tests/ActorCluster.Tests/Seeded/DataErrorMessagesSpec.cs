@@ -59,9 +59,10 @@ public sealed class DataErrorMessagesSpec
     /// <summary>What it has acknowledged, the others come to have without it.</summary>
     private static void CrashWithoutLoss(SeededCluster cluster, SeededNode node)
     {
+        // Its acknowledgements in flight can still commit entries, up to the end of its log.
+        var last = node.Running!.Replica.View.Member.Last;
         node.Crash();
-        var agreed = cluster.Checks.Agreed;
-        RunUntil(cluster, () => cluster.Nodes.All(other => other == node || other.Status!.Applied > agreed), "the others go on");
+        RunUntil(cluster, () => cluster.Nodes.All(other => other == node || other.Status!.Applied > last), "the others go on");
     }
 
     private static void ComesBackWith(SeededCluster cluster, SeededNode node, SeededDisk disk, SeededFolder snapshots)
