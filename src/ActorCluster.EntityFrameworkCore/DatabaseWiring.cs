@@ -5,6 +5,7 @@ using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.EntityFrameworkCore.Projecting;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Tables.LocalFiles;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
@@ -83,6 +84,7 @@ internal static class DatabaseWiring
         new(provider.GetRequiredService<IServiceScopeFactory>(), typeof(TContext))
         {
             RequireOwnClusterAsync = cancellation => AncestryOf<TContext>(provider).RequireAsync(cancellation),
+            File = provider.GetKeyedService<LocalFile>(typeof(TContext)),
         };
 
     public static RelayedDatabase RelayedOf<TContext>(IServiceProvider provider) =>

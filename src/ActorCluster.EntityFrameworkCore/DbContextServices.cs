@@ -87,23 +87,8 @@ public static class DbContextServices
     public static IServiceCollection AddAggregateTables<TContext>(this IServiceCollection services, string? spaces = null)
         where TContext : DbContext
     {
-        var pattern = spaces is null ? null : new SpacePattern(spaces);
-        services.AddOnce(host =>
-        {
-            var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern)));
-            var calls = ClusterOf(host).Client?.Calls;
-            foreach (var table in tables.All)
-            {
-                JsonColumn.Use(table.Class, calls?.Values ?? ValueSerializer.Default);
-                calls?.State.Get<AppendGuard>().NoteUse(table.Topic, table.Class);
-            }
-
-            return tables;
-        });
-        services.ConfigureDbContext<TContext>(options => options.UseAggregateTables());
         services.AddSingleton<IHostedWork>(host => new EarlierColumns(DatabaseOf<TContext>(host), LogOf(host)));
-        return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
+        return services.KeepAggregateTables<TContext>(spaces is null ? null : new(spaces), isRequired: true);
     }
 
     /// <summary>Adds a projection of declared events, which one instance runs at a time, and <see cref="DbProjections{T}"/>.</summary>
@@ -179,6 +164,36 @@ public static class DbContextServices
         return services.AddProjection<TContext, TProjection>(name, [topic], options, Bind);
     }
 
+    /// <param name="services">The host's services.</param>
+    /// <param name="pattern">Null for the space of the host's client.</param>
+    /// <param name="isRequired">Whether a model without an aggregate's table is a mistake.</param>
+    internal static IServiceCollection KeepAggregateTables<TContext>(
+        this IServiceCollection services, SpacePattern? pattern, bool isRequired)
+        where TContext : DbContext
+    {
+        if (services.Any(each => each.ServiceType == typeof(AggregateTables<TContext>)))
+        {
+            throw new InvalidOperationException(
+                $"the tables of {typeof(TContext).Name} are registered twice: call either AddLocalTables or AddAggregateTables, and once");
+        }
+
+        services.AddSingleton(host =>
+        {
+            var tables = new AggregateTables<TContext>([]);
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, isRequired)));
+            var calls = ClusterOf(host).Client?.Calls;
+            foreach (var table in tables.All)
+            {
+                JsonColumn.Use(table.Class, calls?.Values ?? ValueSerializer.Default);
+                calls?.State.Get<AppendGuard>().NoteUse(table.Topic, table.Class);
+            }
+
+            return tables;
+        });
+        services.ConfigureDbContext<TContext>(options => options.UseAggregateTables());
+        return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
+    }
+
     private static ProjectionCalls Bind<TContext>(IDbProjection<TContext> projection, TContext db, string topic)
         where TContext : DbContext =>
         new((each, token) => projection.ApplyAsync(db, each, token), token => projection.ResetAsync(db, token));
@@ -201,10 +216,15 @@ public static class DbContextServices
                 + "order: give each topic its own projection, or set MergeTopics = false if the rows do not depend on that order");
         }
 
+        var code = new ProjectionCode(typeof(TContext).Name, name, typeof(TProjection), options.Version)
+        {
+            Settings = $"{options.MergeTopics} {options.SkipOtherTypes} {followsErasures}",
+        };
         var parts = topics.ConvertAll(topic =>
             new ProjectionDefinition(typeof(TProjection), topics.Count == 1 ? name : $"{name}:{topic}", topic, spaces, Open)
             {
                 WholeName = name,
+                Code = code,
             });
         var maxLength = ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix);
         maxLength -= followsErasures ? ProjectionErasures.Suffix.Length : 0;
@@ -229,11 +249,10 @@ public static class DbContextServices
             ((IErasureProjection<TContext>)scope.GetRequiredService<TProjection>()).EraseAsync(Guarded(db), erasure, cancellation);
 
         ProjectionTable Open(ProjectionSite site) =>
-            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), Guarded(db), site.Topic))
+            new ClassProjection(site, code, (db, scope) => bind(scope.GetRequiredService<TProjection>(), Guarded(db), site.Topic))
             {
                 Erase = followsErasures ? EraseAsync : null,
-                Version = options.Version,
-                RebuildsAfterRestore = options.RebuildAfterRestore,
+                RebuildsAfterRestore = options.RebuildAfterRestore || site.Database.IsLocal,
                 Read = read is null ? null : each => read(site.Topic, each),
                 MergesTopics = options.MergeTopics && topics.Count > 1,
             };
@@ -245,7 +264,12 @@ public static class DbContextServices
     {
         services.GuardContext<TContext>();
         services.ReapTransactions<TContext>();
-        services.TryAddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
+        if (!services.Any(each => each.ServiceType == typeof(ProjectionSet) && Equals(each.ServiceKey, typeof(TContext))))
+        {
+            services.AddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
+            services.AddWorker((host, _) => SetOf(host).ReadinessWorker());
+        }
+
         services.TryAddSingleton(host =>
             new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         services.AddSingleton(host =>
@@ -272,7 +296,15 @@ public static class DbContextServices
             var set = new ProjectionSet([.. classes, .. tables], database, ClusterOf(host), TimeOf(host), LoggersOf(host))
             {
                 Instance = InstanceOf(host),
+                IsDevelopment = host.GetService<IHostEnvironment>()?.IsDevelopment() == true,
             };
+
+            // These offers last as long as the host.
+            foreach (var code in database.IsLocal ? [] : classes.Select(each => each.Code!).Distinct())
+            {
+                set.Instance.Offer(() => code.Offer);
+            }
+
             if (host.GetService<IMeterFactory>() is { } meters)
             {
                 ProjectionMetrics.Observe(meters, database.Name, () => set.Statuses);

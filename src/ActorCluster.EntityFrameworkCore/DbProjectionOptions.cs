@@ -18,7 +18,8 @@ public sealed class DbProjectionOptions
 
     /// <summary>
     /// Raise it when the class changes. The first instance with the higher version that runs the projection rebuilds it, as
-    /// <see cref="DbProjections{TContext}.RebuildAsync(string, long, CancellationToken)"/> does. The default is 0.
+    /// <see cref="DbProjections{TContext}.RebuildAsync(string, long, CancellationToken)"/> does. After a rollback, a lower version rebuilds
+    /// it once no higher one runs. In <c>Development</c>, any new build does. The default is 0.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public int Version

@@ -205,7 +205,8 @@ public sealed class DbProjections<TContext>
     {
         [var only] => only,
         [] => throw new ArgumentException(
-            $"{typeof(TContext).Name} keeps no rows for {typeof(T).Name}: call AddDbProjection, or AggregateTable and AddAggregateTables"),
+            $"{typeof(TContext).Name} keeps no rows for {typeof(T).Name}: "
+            + "call AddDbProjection, or AggregateTable with AddLocalTables or AddAggregateTables"),
         _ => throw new ArgumentException($"{typeof(T).Name} is registered under several names: pass the name"),
     };
 

@@ -146,6 +146,8 @@ public sealed class CheckedShop : IAsyncLifetime
 
         public Action<IServiceCollection> Projection { get; init; } = services => services.AddDbProjection<ModelDb, Takings>("sales");
 
+        public bool HasLocalTables { get; init; }
+
         public string FirstStep { get; init; } = "Charge";
 
         public bool HasShipping { get; init; } = true;
@@ -162,7 +164,8 @@ public sealed class CheckedShop : IAsyncLifetime
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);
             var services = builder.Services.AddActorCluster(node).AddActorClusterService("shop")
-                .AddDbContextFactory<ModelDb>(db => ModelDb.Use(db.UseSqlite(database), Model)).AddAggregateTables<ModelDb>();
+                .AddDbContextFactory<ModelDb>(db => ModelDb.Use(db.UseSqlite(database), Model));
+            _ = HasLocalTables ? services.AddLocalTables<ModelDb>() : services.AddAggregateTables<ModelDb>();
             Aggregate(services);
             Handler(services);
             Projection(services);

@@ -36,6 +36,16 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
 
     internal RecordedLog Log { get; } = new();
 
+    /// <summary>The environment of the instances that start from now on.</summary>
+    internal string EnvironmentName { get; set; } = Environments.Production;
+
+    /// <summary>The folder for the local tables of the instances that start from now on.</summary>
+    internal string TablesFolder
+    {
+        get => field ??= Path.Combine(_folder.FullName, "tables");
+        set => field = Path.Combine(_folder.FullName, value);
+    }
+
     protected IActorCluster Cluster => node.Host.Cluster;
 
     protected bool IsPostgres => Connection?.StartsWith("Host=", StringComparison.Ordinal) == true;
@@ -90,19 +100,16 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
             await db.Database.EnsureCreatedAsync();
         }
 
-        try
-        {
-            await instance.Host.StartAsync();
-            return instance;
-        }
-        catch (InvalidOperationException)
-        {
-            // A host that could not create its services cannot be stopped.
-            _hosts.Remove(instance.Host);
-            instance.Host.Dispose();
-            throw;
-        }
+        return await StartAsync(instance);
     }
+
+    /// <summary>Starts an instance with local tables, whose client is in a space.</summary>
+    internal Task<Instance> StartLocalAsync<TContext>(string space, Action<IServiceCollection> configure)
+        where TContext : DbContext => StartAsync(BuildLocal<TContext>(space, configure));
+
+    internal Instance BuildLocal<TContext>(string space, Action<IServiceCollection> configure)
+        where TContext : DbContext => Build(services => configure(services.AddSingleton(NewHostClient().InSpace(space))
+        .AddPooledDbContextFactory<TContext>(_ => { }).AddLocalTables<TContext>()));
 
     /// <summary>A connection string for a database beside the test's own. It does not exist yet.</summary>
     protected string OtherDatabase() => IsPostgres ? $"{Connection};Database={Topic}" : SqliteFile("other.db");
@@ -127,15 +134,31 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
 
     private string SqliteFile(string name) => $"Data Source={Path.Combine(_folder.FullName, name)};Pooling=false";
 
+    private async Task<Instance> StartAsync(Instance instance)
+    {
+        try
+        {
+            await instance.Host.StartAsync();
+            return instance;
+        }
+        catch (InvalidOperationException)
+        {
+            // A host that could not create its services cannot be stopped.
+            _hosts.Remove(instance.Host);
+            instance.Host.Dispose();
+            throw;
+        }
+    }
+
     private Instance Build(Action<IServiceCollection> configure)
     {
         Connection ??= SqliteFile("shop.db");
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = EnvironmentName });
         builder.Logging.AddProvider(Log);
         configure(builder.Services);
         if (!builder.Services.Any(each => each.ServiceType == typeof(ServiceIdentity)))
         {
-            builder.Services.AddActorClusterService(Topic);
+            builder.Services.AddActorClusterService(Topic, service => service.TablesFolder = TablesFolder);
         }
 
         var instance = new Instance(builder.Build());
@@ -175,6 +198,16 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
 
         public async Task<HealthReportEntry> HealthAsync() =>
             (await Get<HealthCheckService>().CheckHealthAsync()).Entries[DbContextServices.HealthCheck];
+
+        /// <summary>The readiness check, which is unhealthy until the instance is ready.</summary>
+        public async Task<HealthReportEntry> ReadinessAsync() =>
+            (await Get<HealthCheckService>().CheckHealthAsync()).Entries[ActorClusterServiceDeclaration.HealthCheck];
+
+        public Task WaitUntilReadyAsync() =>
+            Eventually.HoldsAsync("the instance is ready", async () => (await ReadinessAsync()).Status != HealthStatus.Unhealthy);
+
+        public Task WaitUntilUnreadyAsync(string cause) => Eventually.HoldsAsync($"the instance is unready, and says '{cause}'", async () =>
+            await ReadinessAsync() is { Status: HealthStatus.Unhealthy, Description: { } text } && text.Contains(cause));
 
         public Task WaitForHealthAsync(HealthStatus status) =>
             Eventually.HoldsAsync($"the instance is {status}", async () => (await HealthAsync()).Status == status);

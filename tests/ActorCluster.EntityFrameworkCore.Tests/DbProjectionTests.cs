@@ -130,23 +130,6 @@ public sealed class DbProjectionTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_projection_rebuilds_itself_only_when_its_version_rises()
-    {
-        await PublishAsync(1, 3);
-        var orders = 3;
-        foreach (var (version, total) in new[] { (1, 6), (1, 1000), (2, 6), (1, 1000), (2, 6) })
-        {
-            // An order without a total makes the wait last until this version has taken over.
-            await PublishAsync(0, 1);
-            var app = await StartAsync(services =>
-                services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic, options => options.Version = version));
-            Assert.Equal((++orders, total), await SalesAsync(app));
-            await app.UseAsync(db => db.Sales.ExecuteUpdateAsync(set => set.SetProperty(sales => sales.Total, 1000)));
-            await StopAllAsync();
-        }
-    }
-
-    [Fact]
     public async Task A_projection_that_asks_for_it_rebuilds_itself_when_its_topic_has_gone_back()
     {
         await PublishAsync(1, 3);

@@ -77,6 +77,22 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
     }
 
     [Fact]
+    public async Task A_build_with_local_tables_needs_no_file_and_is_checked_against_all_events()
+    {
+        var (exitCode, output) = await shop.CheckAsync(new() { HasLocalTables = true });
+        Assert.True(exitCode == 0, output);
+        Assert.Matches("Orders +note +no row was compared", output);
+
+        // Production has applied these events, but a new file needs them again.
+        (exitCode, output) = await shop.CheckAsync(new()
+        {
+            HasLocalTables = true,
+            Projection = services => services.AddDbProjection<ModelDb, Removed.Takings>("sales"),
+        });
+        Assert.True(exitCode == 1 && Regex.IsMatch(output, "sales +break .*Paid"), output);
+    }
+
+    [Fact]
     public async Task An_unchanged_build_under_load_gives_no_finding()
     {
         using var stop = new CancellationTokenSource();
@@ -100,7 +116,7 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
 
                 // A signal that has arrived before its wait is listed.
                 string[] results = [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries)[..^1].Where(IsNoEarlySignal)];
-                Assert.True(exitCode == 0 && results.Length == 7 && results.All(line => line.Contains("  ok  ")), output);
+                Assert.True(exitCode == 0 && results.Length == 7 && results.All(IsOkUnlessOfProjection), output);
             }
         }
         finally
@@ -108,6 +124,9 @@ public sealed class DeploymentCheckTests(CheckedShop shop) : IClassFixture<Check
             await stop.CancelAsync();
             await load;
         }
+
+        static bool IsOkUnlessOfProjection(string line) =>
+            Regex.IsMatch(line, line.StartsWith("sales ", StringComparison.Ordinal) ? " note .*code was not compared" : "  ok  ");
 
         static bool IsNoEarlySignal(string line) => !Regex.IsMatch(line, "^Payment +note .* keep a signal .*: settled");
     }

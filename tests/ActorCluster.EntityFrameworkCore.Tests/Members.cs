@@ -61,6 +61,21 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
         services.ConfigureDbContext<TContext>(options => configure?.Invoke(options), ServiceLifetime.Singleton)
             .AddAggregateTables<TContext>(space)));
 
+    /// <summary>An instance with local tables, in which <see cref="Tallying"/> runs beside the aggregate's table.</summary>
+    public async Task<App> StartLocalAsync<T>(Action<IServiceCollection>? configure = null, int version = 0)
+        where T : class, IMember => new App<T, LocalDb<T>>(cluster, await test.StartLocalAsync<LocalDb<T>>(space, services =>
+    {
+        services.AddDbProjection<LocalDb<T>, Tallying>(Tallying.Name, Topic, options => options.Version = version);
+        configure?.Invoke(services);
+    }));
+
+    /// <summary>What <see cref="Tallying"/> must have, from the events that the topic has now.</summary>
+    public async Task<List<string>> TalliesAsync() =>
+    [
+        .. (await cluster.Topics.ReadAsync(Topic).ToListAsync()).CountBy(each => each.Key)
+            .Select(each => $"{each.Key} {each.Value}").Order(StringComparer.Ordinal),
+    ];
+
     internal sealed record Joined(string Email) : IMemberEvent;
 
     internal sealed record Moved(string Email) : IMemberEvent;
@@ -92,6 +107,49 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
         public New Apply(Rewarded rewarded) => this with { Balance = Balance + 100 };
     }
 
+    /// <summary>As <see cref="New"/>, with a further column.</summary>
+    internal sealed record Wide(string Id, string Email, int Balance, int Payments) : IMember
+    {
+        public static Wide Create(Joined joined) => new("", joined.Email, 0, 0);
+
+        public Wide Apply(Moved moved) => this with { Email = moved.Email };
+
+        public Wide Apply(Paid paid) => this with { Balance = Balance + (2 * paid.Amount), Payments = Payments + 1 };
+
+        public Wide Apply(Rewarded rewarded) => this with { Balance = Balance + 100 };
+    }
+
+    internal sealed class Tally
+    {
+        public required string Id { get; init; }
+
+        public int Events { get; set; }
+    }
+
+    /// <summary>Counts the events of each key. It cannot erase.</summary>
+    internal class Tallying : IDbProjection<DbContext>
+    {
+        public const string Name = "tallies";
+
+        public virtual async Task ApplyAsync(DbContext db, Event received, CancellationToken cancellationToken)
+        {
+            var tally = await db.FindAsync<Tally>([received.Key], cancellationToken) ?? db.Add(new Tally { Id = received.Key }).Entity;
+            tally.Events++;
+        }
+
+        public Task ResetAsync(DbContext db, CancellationToken cancellationToken) => db.Set<Tally>().ExecuteDeleteAsync(cancellationToken);
+    }
+
+    internal sealed class LocalDb<T>(DbContextOptions<LocalDb<T>> options) : Db<T>(options)
+        where T : class, IMember
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            base.OnModelCreating(modelBuilder);
+            modelBuilder.Entity<Tally>();
+        }
+    }
+
     internal class Db<T>(DbContextOptions options) : DbContext(options)
         where T : class, IMember
     {
@@ -109,6 +167,9 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
         public abstract Task WaitAsync(AcceptedRows accepted = AcceptedRows.None);
 
         public abstract Task RebuildAsync();
+
+        /// <summary>The rows of <see cref="Tallying"/>, after a wait.</summary>
+        public abstract Task<List<string>> TalliesAsync();
 
         /// <summary>The rows without a wait.</summary>
         public abstract Task<List<IMember>> ReadAsync();
@@ -154,6 +215,13 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
             Instance.Get<DbProjections<TContext>>().WaitAsync<T>(accepted);
 
         public override Task RebuildAsync() => Instance.Get<DbProjections<TContext>>().RebuildAsync<T>();
+
+        public override async Task<List<string>> TalliesAsync()
+        {
+            await Instance.Get<DbProjections<TContext>>().WaitAsync(Tallying.Name);
+            await using var db = NewContext();
+            return [.. (await db.Set<Tally>().ToListAsync()).Select(each => $"{each.Id} {each.Events}").Order(StringComparer.Ordinal)];
+        }
 
         public override async Task<List<IMember>> ReadAsync()
         {

@@ -22,7 +22,7 @@ public abstract class PostgresRepeat(PostgresServer server) : IClassFixture<Post
         typeof(DatabaseTest).Assembly.GetTypes()
             .Where(type => type.BaseType == typeof(DatabaseTest) && type.GetConstructor([typeof(SharedNode)]) is not null)
             .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
-            .Where(method => method.ReturnType == typeof(Task) && !method.Name.Contains("files_of_SQLite", StringComparison.Ordinal))
+            .Where(method => method.ReturnType == typeof(Task) && !IsOnlyForSqlite(method))
             .ToDictionary(method => method.Name);
 
     private static readonly SlicePlan Plan = new(Shared.Values.CountBy(ClassOf).Select(WeightOf), Parts);
@@ -55,6 +55,9 @@ public abstract class PostgresRepeat(PostgresServer server) : IClassFixture<Post
             }
         }
     }
+
+    private static bool IsOnlyForSqlite(MethodInfo test) => ClassOf(test).StartsWith("Local", StringComparison.Ordinal)
+        || test.Name.Contains("files_of_SQLite", StringComparison.Ordinal) || test.Name.Contains("local_file", StringComparison.Ordinal);
 
     private static string ClassOf(MethodInfo test) => test.DeclaringType!.Name;
 

@@ -46,8 +46,11 @@ internal sealed record ForwardList(IReadOnlyList<ForwardReply> Forwards);
 /// <param name="SleepAfterMs">How long a space stays awake without requests.</param>
 /// <param name="HasLeader">False if the node may be cut off, so that another one may know more.</param>
 /// <param name="NowUnixMs">The node's clock.</param>
+/// <param name="Withheld">The matching spaces that exist but are not listed, because they are paused or not served yet.</param>
+/// <param name="IsPaused">Whether the default space is paused, as it is with the whole cluster.</param>
 internal sealed record UsableSpaces(
-    IReadOnlyList<UsableSpace>? Spaces, string Digest, string DefaultSpace, long SleepAfterMs, bool HasLeader, long NowUnixMs)
+    IReadOnlyList<UsableSpace>? Spaces, string Digest, string DefaultSpace, long SleepAfterMs, bool HasLeader, long NowUnixMs,
+    IReadOnlyList<string>? Withheld = null, bool IsPaused = false)
 {
     public const string Path = "/v1/usable-spaces";
 }

@@ -38,9 +38,11 @@ internal enum TableRequest
 /// <param name="Error">Why it fails.</param>
 /// <param name="ParkedHashes">The <see cref="HashOf"/> of each parked stream's key.</param>
 /// <param name="ParkedStreams">The first of those streams.</param>
+/// <param name="Instance">The instance whose local file has the table; null in a database of the application's own.</param>
 internal sealed record TableReport(
     string Name, string Context, string State, long Position, long LastOffset, bool IsProjection = false, bool IsOwner = false,
-    double? Progress = null, string? Error = null, long[]? ParkedHashes = null, TableParkedStream[]? ParkedStreams = null)
+    double? Progress = null, string? Error = null, long[]? ParkedHashes = null, TableParkedStream[]? ParkedStreams = null,
+    string? Instance = null)
 {
     public const int MaxParked = 1000;
     public const int MaxListed = 20;
@@ -69,9 +71,11 @@ internal sealed record TableParkedStream(string Key, string? Error = null);
 /// <param name="ParkedStreams">The first of them.</param>
 /// <param name="Requests">The operators' requests that the application has not taken yet.</param>
 /// <param name="ReportAgeMs">How long ago the application has reported this.</param>
+/// <param name="Instance">The instance whose local file has the table; null in a database of the application's own.</param>
 internal sealed record TableReply(
     string Id, string Name, string Context, string Kind, string Topic, string State, long Position, long Lag, double? Progress,
-    string? Error, int Parked, IReadOnlyList<TableParkedStream> ParkedStreams, IReadOnlyList<string> Requests, long ReportAgeMs);
+    string? Error, int Parked, IReadOnlyList<TableParkedStream> ParkedStreams, IReadOnlyList<string> Requests, long ReportAgeMs,
+    string? Instance = null);
 
 /// <param name="Tables">Those of the request's space whose topic the caller may read.</param>
 /// <param name="SpacesWithProblems">For root in the default space: the first named spaces whose tables need attention.</param>

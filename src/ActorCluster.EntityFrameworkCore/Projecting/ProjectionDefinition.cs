@@ -22,6 +22,9 @@ internal sealed record ProjectionDefinition(
     /// <summary>The name that the application has given. With several topics, <see cref="Name"/> adds the topic to it.</summary>
     public string WholeName { get; init; } = Name;
 
+    /// <summary>Null for an aggregate's table.</summary>
+    public ProjectionCode? Code { get; init; }
+
     /// <summary>The declared events of an aggregate's table, for the service's contract.</summary>
     public DeclaredTopic? Declaration { get; init; }
 }
@@ -42,4 +45,6 @@ internal sealed record ProjectionSite(
     public SharedRow? Shared { get; init; }
 
     public required InstanceReporter Instance { get; init; }
+
+    public bool IsDevelopment { get; init; }
 }

@@ -11,7 +11,7 @@ internal delegate Task EraseCall(DbContext db, IServiceProvider services, Stream
 
 /// <summary>
 /// Passes erasures to a projection's class. A further row among the projections has the last one that it has followed. For a class that
-/// cannot erase, that is the last one before its rows were built.
+/// cannot erase, that is the last one before its rows were built. In place of a time, the row has the last rebuild's start.
 /// </summary>
 internal sealed class ProjectionErasures(ClassProjection projection, EraseCall? erase)
 {
@@ -25,11 +25,12 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall? 
     public Task<ErasuresReply> ReadAfterAsync(long erasure, CancellationToken cancellation) =>
         new ErasureList(projection.Client!.Calls, projection.Topic).ReadAfterAsync(erasure, PageSize, cancellation);
 
-    public async Task<ProjectionProgress> AddToAsync(ProjectionProgress progress, CancellationToken cancellation)
+    /// <summary>The last erasure that the rows have followed.</summary>
+    public async Task<long> ReadAsync(CancellationToken cancellation)
     {
         var row = await projection.Database.UseAsync(db => Own(db.Rows<ProjectionRow>()).SingleOrDefaultAsync(cancellation))
             .ConfigureAwait(false);
-        return progress with { Erasure = row?.Position ?? 0 };
+        return row?.Position ?? 0;
     }
 
     /// <summary>Adds the row if it is missing. A projection that has applied no event needs no earlier erasure.</summary>
@@ -53,6 +54,15 @@ internal sealed class ProjectionErasures(ClassProjection projection, EraseCall? 
     /// <summary>Call it in a transaction that has locked the projection's own row.</summary>
     public Task SaveAsync(DbContext db, long erasure, CancellationToken cancellation) =>
         Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Position, erasure), cancellation);
+
+    /// <inheritdoc cref="SaveAsync"/>
+    public Task SaveRebuildAsync(DbContext db, long erasure, long? start, CancellationToken cancellation) =>
+        Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.Position, erasure).SetProperty(row => row.PublishedAtUnixMs, start), cancellation);
+
+    /// <summary>The offset before the first event of the last rebuild; 0 without one.</summary>
+    public async Task<long> ReadStartAsync(CancellationToken cancellation) => await projection.Database.UseAsync(db =>
+        Own(db.Rows<ProjectionRow>()).Select(row => row.PublishedAtUnixMs).SingleOrDefaultAsync(cancellation)) ?? 0;
 
     /// <summary>Applies some erasures in one transaction.</summary>
     /// <returns>False if the owner is fenced.</returns>

@@ -11,7 +11,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>
 /// Follows a topic while this instance holds the projection's lock. The lock only keeps the other instances idle: the fence that protects
-/// the rows is in the database, in <see cref="ProjectionTable"/>.
+/// the rows is in the database, in <see cref="ProjectionTable"/>. A local file has no other instance, so its runner just follows.
 /// </summary>
 internal sealed class ProjectionRunner(
     Database database, ProjectionTable table, string shownName, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
@@ -79,16 +79,28 @@ internal sealed class ProjectionRunner(
         _state = "waits for the projection's row in the database";
         _precedence?.BeginAttempt();
         var identity = await table.GetOrAddAsync(stop);
-        WaitsForLockSince = PollingTime.GetTimestamp();
         try
         {
-            await (_precedence is null ? HoldLockAsync(identity, stop) : WriteByPrecedenceAsync(_precedence, identity, stop));
+            await (Database.IsLocal ? OwnAsync(lost: CancellationToken.None, stop) : TakeTurnAsync(identity, stop));
         }
         finally
         {
             WaitsForLockSince = 0;
             IsOwner = false;
         }
+    }
+
+    /// <summary>Agrees with the instances that share the database on which one runs the projection.</summary>
+    private async Task TakeTurnAsync(Guid identity, CancellationToken stop)
+    {
+        while (await table.IsLeftToOthersAsync(stop))
+        {
+            _state = "leaves the projection to a higher version";
+            await Task.Delay(PollInterval, PollingTime, stop);
+        }
+
+        WaitsForLockSince = PollingTime.GetTimestamp();
+        await (_precedence is null ? HoldLockAsync(identity, stop) : WriteByPrecedenceAsync(_precedence, identity, stop));
     }
 
     private async Task WriteByPrecedenceAsync(VersionPrecedence precedence, Guid identity, CancellationToken stop)
@@ -150,6 +162,7 @@ internal sealed class ProjectionRunner(
 
     private async Task OwnAsync(CancellationToken lost, CancellationToken stop)
     {
+        IsOwner = true;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, lost);
         try
         {
@@ -157,6 +170,12 @@ internal sealed class ProjectionRunner(
             ProjectionRun? run = null;
             while (run is null)
             {
+                // A higher version may have rebuilt the rows while this instance has waited for the lock.
+                if (await table.IsLeftToOthersAsync(end.Token))
+                {
+                    return;
+                }
+
                 await WaitWhileHeldAsync(end.Token);
                 run = await table.TryTakeOverAsync(end.Token);
             }
@@ -222,7 +241,9 @@ internal sealed class ProjectionRunner(
     {
         _state = "compares its position with the cluster";
         var stored = await table.ReadProgressAsync(cancellation);
-        if (run.IsFenced(stored) || stored.IsEmptied)
+
+        // A hot reload makes another build of a running instance.
+        if (run.IsFenced(stored) || stored.IsEmptied || table.IsOfOtherBuild(stored))
         {
             return false;
         }

@@ -5,6 +5,7 @@ using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
@@ -20,6 +21,8 @@ internal sealed class ProjectionSet(
     private readonly ConcurrentDictionary<string, LocalProjection> _locals = [];
 
     public required InstanceReporter Instance { get; init; }
+
+    public bool IsDevelopment { get; init; }
 
     public IReadOnlyList<ProjectionDefinition> All => all;
 
@@ -37,6 +40,7 @@ internal sealed class ProjectionSet(
         return definition.Open(new(name, definition.Topic, cluster, database, all, local, _log)
         {
             Instance = Instance,
+            IsDevelopment = IsDevelopment,
             Shared = whole == definition.Name ? null : new(whole + suffix, PartsOf(whole), part => Open(part, space)),
         });
     }
@@ -76,6 +80,22 @@ internal sealed class ProjectionSet(
 
         return positions is [];
     }
+
+    /// <summary>The spaces of a pattern that exist, and that the host's user may use.</summary>
+    /// <exception cref="ActorClusterException">The node cannot tell, because it has no leader.</exception>
+    public async Task<UsableSpaces> ListSpacesAsync(SpacePattern pattern, CancellationToken cancellation)
+    {
+        var calls = cluster.Client!.Calls.InSpace(null);
+        var list = (await calls.GetAsync($"{UsableSpaces.Path}?match={pattern}&known=", cancellation)).Read<UsableSpaces>();
+        return list.HasLeader
+            ? list
+            : throw new ActorClusterException(ErrorCodes.Unavailable, "the spaces cannot be listed, because the node has no leader");
+    }
+
+    /// <summary>Decides when the database lets a new instance become ready.</summary>
+    public Worker ReadinessWorker() => database.File is { } file
+        ? new LocalFill(database, file, this, time, loggers)
+        : new MigrationCheck(database, hasProjections: all.Exists(each => each.Code is not null), time, loggers);
 
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {

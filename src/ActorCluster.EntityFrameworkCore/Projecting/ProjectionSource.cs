@@ -94,6 +94,38 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
     public async Task<long> FirstOffsetAsync(TopicEnd end, CancellationToken cancellation) =>
         (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.FirstOffset ?? end.LastOffset + 1;
 
+    /// <inheritdoc cref="FirstOffsetAsync(TopicEnd, CancellationToken)"/>
+    public async Task<long> FirstOffsetAsync(CancellationToken cancellation) =>
+        await FirstOffsetAsync(await ReadEndAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    public async Task<bool> IsCompactedAsync(CancellationToken cancellation) =>
+        (await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.Options.Compact == true;
+
+    /// <summary>For a local projection, which has been promised every event from an offset on.</summary>
+    /// <exception cref="ActorClusterException">The topic has lost some of them, or may have.</exception>
+    public async Task RequireEveryEventAsync(long from, CancellationToken cancellation)
+    {
+        await RequireFirstEventsAsync(from, cancellation).ConfigureAwait(false);
+        if (await IsCompactedAsync(cancellation).ConfigureAwait(false))
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Compacted, $"the projection needs all events of topic '{topic}', but that is compacted");
+        }
+    }
+
+    /// <exception cref="ActorClusterException">The topic begins after the offset.</exception>
+    public async Task RequireFirstEventsAsync(long from, CancellationToken cancellation)
+    {
+        var first = await FirstOffsetAsync(cancellation).ConfigureAwait(false);
+        if (first > from)
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Compacted,
+                $"the projection needs all events of topic '{topic}', but retention or a deletion has removed offsets {from} to "
+                + $"{first - 1}: rebuild it from offset {first} to continue without them");
+        }
+    }
+
     /// <exception cref="ActorClusterException">The next event is removed, or the topic has other events than the applied ones.</exception>
     public async Task RequireAsync(ProjectionProgress progress, CancellationToken cancellation)
     {

@@ -34,6 +34,8 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public InstanceReporter Instance => site.Instance;
 
+    public bool IsDevelopment => site.IsDevelopment;
+
     /// <summary>Null unless the builds of this table are ordered by their declared versions.</summary>
     public virtual TableVersion? CodeVersion => null;
 
@@ -75,6 +77,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     /// <summary>Whether other code has written the rows, so that a takeover by this instance would check or rebuild them.</summary>
     public abstract bool IsOfOtherBuild(ProjectionProgress progress);
+
+    /// <summary>Whether this instance must not touch the rows, because a higher version of a projection's class may still run.</summary>
+    public virtual Task<bool> IsLeftToOthersAsync(CancellationToken cancellation) => Task.FromResult(false);
 
     public RowAuthor AuthorOf(ProjectionProgress progress) => CodeVersion switch
     {
@@ -124,6 +129,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
     /// <summary>Leaves the replay to the running instance. A table whose rebuild does that anyway needs no override.</summary>
     public virtual Task StartRebuildAsync(long from, CancellationToken cancellation) => RebuildAsync(from, cancellation);
 
+    /// <summary>Deletes the rows and the progress of the scope's space. Only the application knows a projection's rows.</summary>
+    public virtual Task DropAsync(CancellationToken cancellation) => throw new NotSupportedException($"'{Name}' cannot drop its rows");
+
     public string Describe(IReadOnlyList<Event> events) => events is [var only]
         ? $"offset {only.Offset} of topic '{Topic}'"
         : $"offsets {events[0].Offset} to {events[^1].Offset} of topic '{Topic}'";
@@ -132,6 +140,12 @@ internal abstract class ProjectionTable(ProjectionSite site)
     /// <returns>False if the row has another owner or position than <paramref name="before"/>.</returns>
     public Task<bool> MoveAsync(DbContext db, ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation) =>
         FenceStatement.RunAsync(db, Name, before, after, cancellation);
+
+    public IQueryable<ProjectionRow> Own(IQueryable<ProjectionRow> rows)
+    {
+        var name = Name;
+        return rows.Where(row => row.Name == name);
+    }
 
     protected virtual Task<string> DescribeLostAsync(long lastKept, long position, CancellationToken cancellation) =>
         Task.FromResult($"the log lacks {position - lastKept} of the events that it has applied");
@@ -145,11 +159,5 @@ internal abstract class ProjectionTable(ProjectionSite site)
         }
 
         return row is null ? ProjectionProgress.Start : new(row.Identity, row.Owner, row.Position, row.PublishedAtUnixMs);
-    }
-
-    protected IQueryable<ProjectionRow> Own(IQueryable<ProjectionRow> rows)
-    {
-        var name = Name;
-        return rows.Where(row => row.Name == name);
     }
 }

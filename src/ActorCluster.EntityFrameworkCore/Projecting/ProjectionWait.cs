@@ -2,6 +2,7 @@ using System.Transactions;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Projecting.Rules;
+using ActorCluster.EntityFrameworkCore.Tables;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -27,15 +28,19 @@ internal sealed class ProjectionWait(ProjectionTable table, WaitState state, Fun
 
     public async Task RunAsync(OwnRow? own, CancellationToken cancellation)
     {
-        await table.Database.RequireOwnClusterAsync(cancellation).ConfigureAwait(false);
         _state = _state with { IsForOneRow = own is not null };
         _local.AddWaiters(1);
         try
         {
+            await table.Database.RequireOwnClusterAsync(cancellation).ConfigureAwait(false);
             if (await PollAsync(own, cancellation).ConfigureAwait(false) == WaitVerdict.RefuseParked)
             {
                 RefuseParked(await table.ReadParkedAsync(cancellation).ConfigureAwait(false), own);
             }
+        }
+        catch (Exception cause) when (DatabaseErrors.In(cause) is { } error && !cancellation.IsCancellationRequested)
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, $"the database of '{table.Name}' cannot be read: {error.Message}");
         }
         finally
         {

@@ -117,7 +117,7 @@ internal sealed class TableReporter(
     };
 
     private string IdOf(ProjectionStatus status) =>
-        status.Identity == Guid.Empty ? TableKeys.StandInId(Database.Name, name) : $"{status.Identity:N}";
+        status.Identity == Guid.Empty ? TableKeys.StandInId(Database.Name + Database.File?.Instance, name) : $"{status.Identity:N}";
 
     private CarriedTable ReportOf(ProjectionStatus status, TableState state)
     {
@@ -129,6 +129,7 @@ internal sealed class TableReporter(
         {
             IsProjection = !status.IsAggregateTable,
             IsOwner = projection.IsOwner,
+            Instance = Database.File?.Instance,
             Progress = status.CheckProgress is { } share ? Math.Clamp(share, 0, 1) : null,
             Error = error is null ? null : Cut(error, TableReport.MaxErrorLength),
             ParkedHashes = [.. status.Parked.Take(TableReport.MaxParked).Select(stream => TableReport.HashOf(stream.Key))],

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ActorCluster.EntityFrameworkCore.Tables.LocalFiles;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -13,6 +14,11 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 
     /// <inheritdoc cref="DatabaseAncestry.RequireAsync"/>
     public Func<CancellationToken, Task> RequireOwnClusterAsync { get; init; } = _ => Task.CompletedTask;
+
+    /// <summary>Null for a database of the application's own, which several instances may share.</summary>
+    public LocalFile? File { get; init; }
+
+    public bool IsLocal => File is not null;
 
     /// <param name="inspect">Gets the valid context.</param>
     /// <exception cref="InvalidOperationException">The context is not registered or not relational, or lacks the tables.</exception>
@@ -30,6 +36,13 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         inspect?.Invoke(db);
     }
 
+    /// <summary>For code that needs a context and its scope, but not the database. It leaves a local file unopened.</summary>
+    public async Task InspectAsync(Action<DbContext, IServiceProvider> inspect)
+    {
+        await using var scope = scopes.CreateAsyncScope();
+        inspect((DbContext)scope.ServiceProvider.GetRequiredService(contextType), scope.ServiceProvider);
+    }
+
     /// <summary>Any query would create an empty SQLite file, for which EF Core then does not turn on write-ahead logging.</summary>
     /// <exception cref="InvalidOperationException">The application has not created its database.</exception>
     public async Task RequireAsync(CancellationToken cancellation)
@@ -45,33 +58,41 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
     public async Task<T?> ReadIfMigratedAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
         where T : class?
     {
-        const string UndefinedTable = "42P01";
         await RequireAsync(cancellation);
         try
         {
             return await read(cancellation);
         }
-        catch (DbException cause) when (cause.SqlState == UndefinedTable || cause.Message.Contains("no such table"))
+        catch (DbException cause) when (DatabaseErrors.IsMissingTable(cause))
         {
             return null;
         }
     }
 
-    /// <summary>For several uses in a row. Dispose of the scope after a failure.</summary>
-    public (AsyncServiceScope Scope, DbContext Db) Open()
+    /// <summary>For several uses in a row. Dispose of it after a failure.</summary>
+    public async ValueTask<ContextScope> OpenAsync()
     {
         var scope = scopes.CreateAsyncScope();
-        return (scope, (DbContext)scope.ServiceProvider.GetRequiredService(contextType));
+        try
+        {
+            var db = (DbContext)scope.ServiceProvider.GetRequiredService(contextType);
+            return new(scope, db, File?.LendTo(db));
+        }
+        catch
+        {
+            await scope.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     public Task<T> UseAsync<T>(Func<DbContext, Task<T>> use) => UseAsync((db, _) => use(db));
 
     public async Task<T> UseAsync<T>(Func<DbContext, IServiceProvider, Task<T>> use)
     {
-        var scope = scopes.CreateAsyncScope();
+        var scope = await OpenAsync().ConfigureAwait(false);
         await using (scope.ConfigureAwait(false))
         {
-            return await use((DbContext)scope.ServiceProvider.GetRequiredService(contextType), scope.ServiceProvider).ConfigureAwait(false);
+            return await use(scope.Db, scope.Services).ConfigureAwait(false);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class DatabaseAncestry(Database database, Func<ActorClusterClien
     /// <summary>A database that is down must not delay a host's start for long.</summary>
     private static readonly TimeSpan CompareTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly string _name = $"#ancestry:{database.Name}";
+    private readonly string _name = RowNameOf(database.Name);
 
     /// <summary>It stays true, because the client itself refuses any other cluster from then on.</summary>
     private volatile bool _isRecorded;
@@ -39,6 +39,8 @@ internal sealed class DatabaseAncestry(Database database, Func<ActorClusterClien
 
     /// <summary>For a database without the row: whether its projections, if it has any, can stem from the host's cluster.</summary>
     public required Func<CancellationToken, Task<bool>> HasKnownPositionAsync { get; init; }
+
+    public static string RowNameOf(string context) => $"#ancestry:{context}";
 
     public async Task CompareAsync(CancellationToken cancellation)
     {

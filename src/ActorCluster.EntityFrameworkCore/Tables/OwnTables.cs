@@ -59,6 +59,10 @@ internal static class OwnTables
     public static Task InsertDirectlyAsync<T>(this DbContext db, T row, CancellationToken cancellation)
         where T : class => db.GetService<IDatabase>().SaveChangesAsync(db.EntriesOf(row), cancellation);
 
+    /// <inheritdoc cref="InsertDirectlyAsync"/>
+    public static void InsertDirectly<T>(this DbContext db, T row)
+        where T : class => db.GetService<IDatabase>().SaveChanges(db.EntriesOf(row));
+
     /// <summary>Inserts a row through <c>SaveChanges</c>, so that the application fills the columns that it has added.</summary>
     /// <exception cref="DbUpdateException">The key is taken.</exception>
     public static async Task InsertBySaveAsync<T>(this DbContext db, T row, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ActorCluster.EntityFrameworkCore.Tables.LocalFiles;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -18,8 +19,11 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
     /// <param name="cancellation">Cancels the transaction.</param>
     /// <exception cref="InvalidOperationException">The transaction has failed, although the work has returned normally.</exception>
     public static Task<bool> InTransactionAsync(
-        DbContext db, string subject, Func<Task<bool>> work, Func<Task<bool>>? hasFirstWrite, CancellationToken cancellation) =>
-        new SingleAttempt(db).ExecuteAsync(async () =>
+        DbContext db, string subject, Func<Task<bool>> work, Func<Task<bool>>? hasFirstWrite, CancellationToken cancellation)
+    {
+        return LocalFile.Of(db)?.WriteInTurnAsync(RunOnceAsync, cancellation) ?? RunOnceAsync();
+
+        Task<bool> RunOnceAsync() => new SingleAttempt(db).ExecuteAsync(async () =>
         {
             var transaction = await db.Database.BeginTransactionAsync(cancellation).ConfigureAwait(false);
             await using (transaction.ConfigureAwait(false))
@@ -39,6 +43,7 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
                 return true;
             }
         });
+    }
 
     protected override bool ShouldRetryOn(Exception exception) => false;
 

@@ -21,6 +21,8 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups, ShutdownSequen
 
     public IEnumerable<CarriedTable> Tables => _workers.Select(worker => worker.Carried).OfType<CarriedTable>();
 
+    public IEnumerable<WorkPart> Unaccepted => _workers.Select(worker => worker.Unaccepted).OfType<WorkPart>();
+
     private List<WorkPart> Parts =>
     [
         .. from worker in _workers

@@ -7,15 +7,15 @@ namespace ActorCluster.EntityFrameworkCore.Workers;
 /// <summary>Warns at a host's start of a context whose database is not supported.</summary>
 internal sealed class ProviderWarning(Database database, ILogger log) : IHostedService
 {
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) => database.InspectAsync((db, _) =>
     {
-        if (await database.UseAsync(db => Task.FromResult(Providers.IsSupported(db) ? null : db.Database.ProviderName)) is { } provider)
+        if (!Providers.IsSupported(db))
         {
             log.LogWarning(
                 "{Context} uses {Provider}, which ActorCluster does not support: only SQLite and PostgreSQL are tested",
-                database.Name, provider);
+                database.Name, db.Database.ProviderName);
         }
-    }
+    });
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

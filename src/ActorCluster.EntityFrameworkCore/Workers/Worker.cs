@@ -1,5 +1,5 @@
-using System.Data.Common;
 using System.Diagnostics;
+using ActorCluster.Client.Hosting.Services;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -40,6 +40,9 @@ internal abstract class Worker(string name, Database database, TimeProvider time
 
     /// <summary>The part of the instance to which this worker belongs; null if the instance's report leaves it out.</summary>
     public virtual (PartKind Kind, string Name)? Part => null;
+
+    /// <summary>Keeps an instance from becoming ready for the first time; null if this worker does not.</summary>
+    public virtual WorkPart? Unaccepted => null;
 
     /// <summary>A table's report for its instance to send.</summary>
     public virtual CarriedTable? Carried => null;
@@ -108,15 +111,9 @@ internal abstract class Worker(string name, Database database, TimeProvider time
         _failuresInRow = 0;
     }
 
-    /// <summary>EF Core wraps a database's error in a text that names no cause, such as "likely due to a transient failure".</summary>
     private static string ReasonOf(Exception cause)
     {
-        var inner = cause.InnerException;
-        while (inner is not (null or DbException))
-        {
-            inner = inner.InnerException;
-        }
-
+        var inner = DatabaseErrors.In(cause.InnerException);
         return inner is null || cause.Message.Contains(inner.Message, StringComparison.Ordinal)
             ? cause.Message
             : $"{cause.Message} ({inner.Message})";

@@ -32,8 +32,10 @@ public static class ActorClusterServices
 
         var options = new ActorClusterOptions();
         configure?.Invoke(options);
-        services.AddSingleton(options).AddSingleton(provider =>
-            new EmbeddedCluster(options.Json, cancellation => provider.GetRequiredService<HostedNode>().StartAsync(cancellation)));
+        services.AddSingleton(options).AddSingleton(provider => new EmbeddedCluster(
+            options.Json,
+            cancellation => provider.GetRequiredService<HostedNode>().StartAsync(cancellation),
+            () => provider.GetRequiredService<HostedNode>().Node.Settings.DataDirectory));
         services.AddSingleton(provider => provider.GetRequiredService<CheckedCluster>().Client is null
             ? new HostedNode(options, provider)
             : throw new NotSupportedException("a check starts no node, so its code can use only IActorCluster and the parts of that"));

@@ -181,17 +181,8 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         return await PackedClone.RunAsync(folder, "dotnet", [$"bin/Debug/net11.0/{name}.dll", .. arguments]);
     }
 
-    private string[] OtherReferences(PackedClone packed)
-    {
-        if (Package != "ActorCluster.EntityFrameworkCore")
-        {
-            return [];
-        }
-
-        const string Provider = "Microsoft.EntityFrameworkCore.Sqlite";
-        var version = CentralVersionOf($"{Provider}.Core");
-        return [packed.ReferenceTo("ActorCluster"), $"""<PackageReference Include="{Provider}" Version="{version}" />"""];
-    }
+    private string[] OtherReferences(PackedClone packed) =>
+        Package == "ActorCluster.EntityFrameworkCore" ? [packed.ReferenceTo("ActorCluster")] : [];
 
     private string CentralVersionOf(string name) =>
         XDocument.Load(Path.Combine(Page.Root, "Directory.Packages.props")).Descendants("PackageVersion")

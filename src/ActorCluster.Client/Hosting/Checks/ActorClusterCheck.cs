@@ -16,7 +16,7 @@ public static class ActorClusterCheck
     /// <param name="host">The built host, of which no service has been resolved yet.</param>
     /// <param name="args">
     /// The program's arguments. A check takes <c>--cluster CONNECTION</c>, <c>--sample COUNT</c>, <c>--json FILE</c> and
-    /// <c>--fail-on-change</c>, and settings such as <c>--ConnectionStrings:Orders=...</c>.
+    /// <c>--fail-on-change</c>, and settings such as <c>--ConnectionStrings:Postgres=...</c>.
     /// </param>
     /// <param name="cancellationToken">Stops the host or the check.</param>
     /// <returns>

@@ -42,4 +42,5 @@ internal sealed class CheckedCluster
 /// <summary>Marks a host that embeds a node.</summary>
 /// <param name="Json">The options with which that node's client converts values.</param>
 /// <param name="StartAsync">Starts the node. If that needs no other member, it also waits until the node serves.</param>
-internal sealed record EmbeddedCluster(JsonSerializerOptions? Json, Func<CancellationToken, Task> StartAsync);
+/// <param name="FindFolder">Gets the node's own folder. It starts the node, which locks that folder and may restore into it.</param>
+internal sealed record EmbeddedCluster(JsonSerializerOptions? Json, Func<CancellationToken, Task> StartAsync, Func<string> FindFolder);

@@ -57,7 +57,9 @@ internal static class EventCheck
     /// <param name="position">The events after this offset wait for it.</param>
     /// <param name="read">Throws if the reader would refuse the event.</param>
     /// <param name="isFiltered">Whether some of the events may never reach the reader.</param>
-    public static async Task RunAsync(CheckRun run, string subject, string topic, long position, Action<Event> read, bool isFiltered)
+    /// <param name="caveat">Why readable events do not make the reader "ok"; null if they do.</param>
+    public static async Task RunAsync(
+        CheckRun run, string subject, string topic, long position, Action<Event> read, bool isFiltered, string? caveat = null)
     {
         var summary = await run.Cluster.Topics.GetAsync(topic, run.Cancellation).ConfigureAwait(false);
         var from = TopicStart.Offset(Math.Max(summary?.FirstOffset ?? 1, position + 1 - RecentEvents));
@@ -87,9 +89,18 @@ internal static class EventCheck
         var unless = isFiltered ? ", unless its filter drops them" : "";
         run.Add(subject, isFiltered ? CheckOutcome.Note : CheckOutcome.Break, waiting, $"of {events} cannot be read{unless}");
         run.Add(subject, CheckOutcome.Note, recent, $"recent events that are done could not be read now{unless}");
-        if (waiting.Count == 0)
+        if (waiting.Count > 0)
+        {
+            return;
+        }
+
+        if (caveat is null)
         {
             run.Add(subject, CheckOutcome.Ok, $"{events} can be read", count);
+        }
+        else
+        {
+            run.Add(subject, CheckOutcome.Note, $"{events} can be read, but {caveat}", count);
         }
     }
 }

@@ -17,7 +17,7 @@ internal static class PermissionsCommand
     {
         if (args.FirstOrDefault(argument => argument != ReadOnly && !argument.Contains('=')) is { } unknown)
         {
-            error.WriteLine($"'{unknown}' is unknown: permissions takes {ReadOnly}, and settings such as --ConnectionStrings:Orders=...");
+            error.WriteLine($"'{unknown}' is unknown: permissions takes {ReadOnly}, and settings such as --ConnectionStrings:Postgres=...");
             return 2;
         }
 

@@ -47,6 +47,12 @@ public sealed class ActorClusterServiceOptions
     /// </summary>
     public TimeSpan? KeepCompletedWorkflows { get; set; }
 
+    /// <summary>
+    /// The folder for this instance's local tables, absolute or relative to the content root. No other instance may use it. A host with an
+    /// embedded node keeps them in the node's folder instead. The host's setting <c>ActorClusterService:TablesFolder</c> overrides it.
+    /// </summary>
+    public string? TablesFolder { get; set; }
+
     internal List<NameAgreement> Agreements { get; } = [];
 
     internal HashSet<string> Changes { get; } = [];
@@ -132,6 +138,10 @@ public sealed class ActorClusterServiceOptions
         {
             RequestGrace = ClientConfiguration.ParseTime(setting.Path, value);
         }
+        else if (Is(nameof(TablesFolder)))
+        {
+            TablesFolder = string.IsNullOrWhiteSpace(value) ? null : value;
+        }
         else if (Is(AdoptCluster))
         {
             // The host's databases read it, also without a service.
@@ -140,7 +150,7 @@ public sealed class ActorClusterServiceOptions
         {
             throw new FormatException(
                 $"the setting {setting.Path} is unknown; known are {nameof(UnreadyDelay)}, {nameof(RequestGrace)}, "
-                + $"{nameof(MinInstances)} and {AdoptCluster}");
+                + $"{nameof(MinInstances)}, {nameof(TablesFolder)} and {AdoptCluster}");
         }
         else if (int.TryParse(value, CultureInfo.InvariantCulture, out var count))
         {

@@ -87,8 +87,11 @@ internal sealed class InstanceReporter : IDisposable
     public bool IsPaused => _accepted.IsPaused;
 
     /// <inheritdoc cref="InstanceAccepted.Versions"/>
-    public IReadOnlyList<TableVersion> OtherVersions =>
-        Stopwatch.GetElapsedTime(Volatile.Read(ref _acceptedAt)) < VersionsLifetime ? _otherVersions : [];
+    public IReadOnlyList<TableVersion> OtherVersions => KnowsOtherVersions ? _otherVersions : [];
+
+    /// <summary>Whether the cluster has answered a recent report. With a mock there are no reports, and no other instances.</summary>
+    public bool KnowsOtherVersions =>
+        _calls is null || (Volatile.Read(ref _acceptedAt) is > 0 and var at && Stopwatch.GetElapsedTime(at) < VersionsLifetime);
 
     /// <summary>Adds a table's version to each report, until the result is disposed of.</summary>
     public IDisposable Offer(Func<TableVersion> version)

@@ -87,12 +87,12 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, bool isRequired = true)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
         mistakes.AddRange(entities.SelectMany(entity => PassedOverBy(entity.ClrType)));
-        if (entities.Count == 0)
+        if (entities.Count == 0 && isRequired)
         {
             mistakes.Add($"{db.GetType().Name} has no aggregate's table: call model.AggregateTable<YourAggregate>() in OnModelCreating");
         }

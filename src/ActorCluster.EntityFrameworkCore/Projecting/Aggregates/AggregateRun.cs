@@ -108,7 +108,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         var (erasure, from) = _erasurePass ?? (_noticedErasure!.Value, "");
 
         // The deletion of a topic counts as an erasure too, but lists no keys.
-        var first = from.Length == 0 ? await table.FirstOffsetAsync(cancellation) : 1;
+        var first = from.Length == 0 ? await table.Source.FirstOffsetAsync(cancellation) : 1;
         if (first > 1 && await table.UseRowsAsync(rows => rows.FindBeforeAsync(first, MaxStepRows, cancellation)) is [_, ..] deleted)
         {
             return await RefreshAsync(new(deleted, Progress) { AreErased = true }, cancellation);

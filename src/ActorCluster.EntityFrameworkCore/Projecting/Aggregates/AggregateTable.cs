@@ -33,7 +33,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
     public override TimeSpan StuckTimeout => TimeSpan.FromSeconds(20);
 
     public override TableVersion? CodeVersion =>
-        build.Version is { } version ? new(Guid.Empty, version, Tag, CanWrite: false) : null;
+        build.Version is { } version && !Database.IsLocal ? new(Guid.Empty, version, Tag, CanWrite: false) : null;
 
     private long Tag => build.TagOf<T>(Calls.Values);
 
@@ -70,10 +70,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     public override async Task<bool> ContinuesAsync(ProjectionProgress progress, CancellationToken cancellation) =>
         !await Source.IsRestoredAsync(progress, cancellation).ConfigureAwait(false)
-        && progress.Position + 1 >= await FirstOffsetAsync(cancellation).ConfigureAwait(false);
-
-    public async Task<long> FirstOffsetAsync(CancellationToken cancellation) =>
-        await Source.FirstOffsetAsync(await Source.ReadEndAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+        && progress.Position + 1 >= await Source.FirstOffsetAsync(cancellation).ConfigureAwait(false);
 
     public override Task<List<ParkedStream>> ReadParkedAsync(CancellationToken cancellation) =>
         Database.UseAsync(db => ParkedRows.ReadAsync(db, cancellation));
@@ -162,6 +159,17 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         }
     }
 
+    public override Task DropAsync(CancellationToken cancellation) =>
+        Database.UseAsync(db => SingleAttempt.InTransactionAsync(db, "the removal", async () =>
+        {
+            var names = Markers.Names;
+            await SqliteBytes.OverwriteDeletedAsync(db, cancellation);
+            await db.Rows<ProjectionRow>().Where(row => names.Contains(row.Name)).ExecuteDeleteAsync(cancellation);
+            await ParkedRows.ClearAsync(db, cancellation);
+            await new AggregateRows<T>(db).DeleteAllAsync(cancellation);
+            return true;
+        }, hasFirstWrite: null, cancellation));
+
     public Task<bool> IsAtAsync(DbContext db, ProjectionProgress progress, CancellationToken cancellation) =>
         Own(db.Rows<ProjectionRow>()).AnyAsync(row => row.Owner == progress.Owner && row.Position == progress.Position, cancellation);
 
@@ -179,7 +187,8 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         var hasOthersRows = OwnerTag.Of(stored.Owner) != Tag
             && (stored.Position > 0 || await UseRowsAsync(rows => rows.ListAsync(fromHash: null, limit: 1, cancellation)) is not []);
         var rewound = isRestored ? await RewindAsync(stored, cancellation) : null;
-        var next = TableMachine.TakeOver(stored, new(end, await FirstOffsetAsync(cancellation), hasOthersRows, rewound));
+        var firstOffset = await Source.FirstOffsetAsync(cancellation);
+        var next = TableMachine.TakeOver(stored, new(end, firstOffset, hasOthersRows, rewound));
         if (isRestored)
         {
             Log.LogWarning("Topic '{Topic}' has gone back, as after a restore, so {Table} drops the events that it has lost", Topic, Name);

@@ -37,7 +37,7 @@ internal sealed class RowChecker<T>(AggregateTable<T> table, long lastOffset)
 
     public async Task<List<string>> DrawAsync(int place, CancellationToken cancellation)
     {
-        _firstOffset ??= await table.FirstOffsetAsync(cancellation);
+        _firstOffset ??= await table.Source.FirstOffsetAsync(cancellation);
         return await new StreamKeys(table.Calls, table.Topic)
             .DrawAsync(_firstOffset.Value, lastOffset, place, TableMachine.SamplePlaces, cancellation);
     }

@@ -24,6 +24,12 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
     /// <param name="declaresVersion">Whether the table checks its rows only after a change of its declared version or its columns.</param>
     public async Task RunAsync(bool declaresVersion)
     {
+        if (table.Database.IsLocal)
+        {
+            await CheckStatesAsync();
+            return;
+        }
+
         if (await table.Database.ReadIfMigratedAsync(table.ReadProgressAsync, run.Cancellation) is not { } progress)
         {
             run.Add(subject, CheckOutcome.Note, "no row was compared: a migration has yet to create the table, or the database is wrong");
@@ -73,7 +79,32 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
         }
     }
 
-    private async Task CompareAsync(TableLoad<T> loaded)
+    /// <summary>A local file belongs to its running instance, so only the states can be checked.</summary>
+    private async Task CheckStatesAsync()
+    {
+        table.Database.Validate(db => _guard = new(db.TypeOf<T>(), TimeOffsets.AreRefusedInNewTable(db.TypeOf<T>())));
+        await _streams.RunAsync(loaded =>
+        {
+            RowsOf(loaded).FindAll(row => row.State is not null).ForEach(RequireStorable);
+            return Task.CompletedTask;
+        });
+        run.Add(subject, CheckOutcome.Break, _refused, "rows cannot be stored");
+        run.Add(subject, CheckOutcome.Note, "no row was compared, because each instance has local tables");
+
+        void RequireStorable(StreamRow row)
+        {
+            try
+            {
+                _guard.Require(row.State!);
+            }
+            catch (InvalidOperationException refusal)
+            {
+                _refused.Add($"{row.Key}: {refusal.Message}");
+            }
+        }
+    }
+
+    private List<StreamRow> RowsOf(TableLoad<T> loaded)
     {
         var load = _deletion.WithoutDeleted(loaded);
         foreach (var (row, _) in load.Rows.Zip(loaded.Rows).Where(each => each.First.Failure != each.Second.Failure))
@@ -81,7 +112,12 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
             _refused.Add($"{row.Key}: {row.Failure!.Message}");
         }
 
-        var compared = await BisectAsync(StreamRow.AllIn(load));
+        return StreamRow.AllIn(load);
+    }
+
+    private async Task CompareAsync(TableLoad<T> loaded)
+    {
+        var compared = await BisectAsync(RowsOf(loaded));
 
         // A later event or an erasure may have deleted the row since the load.
         var missing = compared.FindAll(each => each.Match == RowMatch.Missing && each.Expected.Offset <= _position);

@@ -18,12 +18,15 @@ internal static class TimeOffsets
         (column.GetElementType()?.GetValueConverter() ?? column.GetValueConverter()) is { } converter
         && converter.ModelClrType == typeof(DateTimeOffset) && converter.ProviderClrType == typeof(DateTime);
 
+    public static bool AreRefusedInNewTable(IEntityType table) =>
+        table[Annotation] is not true && AggregateModel.PartsOf(table).SelectMany(type => type.GetProperties()).Any(AreLostIn);
+
     /// <summary>Whether the table of <typeparamref name="T"/> has the rule, or gets it at the next takeover. It only reads.</summary>
     public static async Task<bool> AreRefusedAsync<T>(DbContext db, CancellationToken cancellation)
         where T : class
     {
         var table = db.TypeOf<T>();
-        if (table[Annotation] is true || !AggregateModel.PartsOf(table).SelectMany(type => type.GetProperties()).Any(AreLostIn))
+        if (!AreRefusedInNewTable(table))
         {
             return false;
         }

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -28,7 +27,7 @@ internal sealed class WriteSession(Database database, bool isReusable)
     /// <summary>The statements that give the connection the application's settings again.</summary>
     private readonly List<string> _restoring = [];
 
-    private (AsyncServiceScope Scope, DbContext Db)? _open;
+    private ContextScope? _open;
 
     /// <summary>Goes before a statement of the transaction. Readers of a synchronous standby must still find the rows there.</summary>
     public static string PrefixFor(DbContext db) => Providers.IsPostgres(db)
@@ -55,7 +54,7 @@ internal sealed class WriteSession(Database database, bool isReusable)
     /// <summary>SQLite has its settings for each connection, and the application gets this one from the pool next.</summary>
     public async Task CloseAsync()
     {
-        if (_open is not var (scope, db))
+        if (_open is not { Db: var db } scope)
         {
             return;
         }
@@ -86,8 +85,8 @@ internal sealed class WriteSession(Database database, bool isReusable)
     /// <summary>A server's connection goes back to its pool after each transaction, because many tenants' tables share that.</summary>
     private async Task<DbContext> OpenAsync(CancellationToken cancellation)
     {
-        _open = database.Open();
-        var db = _open.Value.Db;
+        _open = await database.OpenAsync();
+        var db = _open.Db;
         db.Database.AutoSavepointsEnabled = false;
         if (!Providers.IsSqlite(db))
         {

@@ -12,7 +12,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Rules;
 /// </code>
 /// Invariants: (1) a takeover that cannot trust the rows starts a check; (2) a sample is right only if it has drawn from the streams and
 /// no comparison has found a wrong row; (3) a strict wait returns only with no check, no lag and an accepted author; (4) the highest
-/// version that can write never stands back.
+/// version that can write never stands back; (5) a wait ends unless the table gets further than it has been.
 /// </summary>
 internal static class TableMachine
 {
@@ -30,6 +30,12 @@ internal static class TableMachine
 
     /// <summary>A test can skip a day between two polls, so the time alone does not show that a table is stuck.</summary>
     private const int MinIdlePolls = 15;
+
+    /// <summary>A rebuild changes the owner twice. More changes than that, which get no further, are the retries of a failure.</summary>
+    private const int MaxIdleTakeovers = 2;
+
+    /// <summary>Turns a check's finished share into an obstacle's mark.</summary>
+    private const double MarksPerCheck = 1e15;
 
     /// <summary>New events wait for a step, so its size adapts to take about this long.</summary>
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(100);
@@ -198,7 +204,7 @@ internal static class TableMachine
         if (progress.Erasure is { } followed && target.LastErasure is { } last
             && followed != last && (followed < last || followed == wait.FirstErasure))
         {
-            return Blocked(wait, facts, new(WaitCause.Erasure, followed));
+            return Blocked(wait, facts, new(WaitCause.Erasure, followed) { Position = progress.Position });
         }
 
         if (progress.Position < target.LastOffset && !wait.IsTailErased)
@@ -222,16 +228,28 @@ internal static class TableMachine
     {
         _ when facts.Author == RowAuthor.Superseded => new(WaitCause.Takeover),
         { IsEmptied: true } => new(WaitCause.Emptied),
-        { Check: { } check } when !(wait.AcceptsSample && check.IsPrecaution) => new(WaitCause.Check, Step: check.Step),
+        { Check: { } check } when !(wait.AcceptsSample && check.IsPrecaution) =>
+            new(WaitCause.Check, (long)(MarksPerCheck * check.ShareDone(facts.Progress.Position)), check.Step),
         _ when wait is { IsForOneRow: false, MayTakeOver: true } && AwaitsTakeover(facts.Author, facts.Lock) => new(WaitCause.Takeover),
         _ => null,
     };
 
+    /// <summary>
+    /// A higher mark is always progress. So is any other change, such as a check's next step or a rebuild's first events, unless the owner
+    /// fails: each retry takes the table over again, and repeats those steps.
+    /// </summary>
     private static (WaitState, WaitVerdict) Blocked(WaitState wait, WaitFacts facts, Obstacle obstacle)
     {
-        var next = obstacle == wait.Obstacle
-            ? wait with { IdlePolls = wait.IdlePolls + 1 }
-            : wait with { Obstacle = obstacle, IdlePolls = 0, MovedAt = facts.Now };
+        var isFurther = !wait.HighestMarks.TryGetValue(obstacle.Cause, out var highest) || obstacle.Mark > highest;
+        var hasNewOwner = facts.Progress.Owner != wait.Owner;
+        var next = wait with { Obstacle = obstacle, Owner = facts.Progress.Owner };
+        next = isFurther
+            ? next with { HighestMarks = wait.HighestMarks.SetItem(obstacle.Cause, obstacle.Mark), IdleTakeovers = 0 }
+            : next with { IdleTakeovers = wait.IdleTakeovers + (hasNewOwner ? 1 : 0) };
+
+        var isRetry = facts.HasFailure || next.IdleTakeovers > MaxIdleTakeovers;
+        var hasMoved = isFurther || (obstacle != wait.Obstacle && !isRetry);
+        next = hasMoved ? next with { IdlePolls = 0, MovedAt = facts.Now } : next with { IdlePolls = wait.IdlePolls + 1 };
         var isStuck = next.IdlePolls >= MinIdlePolls && facts.Now - next.MovedAt >= (facts.HasFailure ? FailureTimeout : wait.StuckTimeout);
         return (next, isStuck ? WaitVerdict.Stuck : WaitVerdict.Pause);
     }

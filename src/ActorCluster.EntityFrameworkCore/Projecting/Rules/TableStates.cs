@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorCluster.EntityFrameworkCore.Projecting.Rules;
 
 /// <summary>The code that has written a table's rows, as one instance sees it.</summary>
@@ -68,7 +70,11 @@ internal enum WaitCause
 }
 
 /// <summary>Why a wait goes on. Two equal ones mean that there was no progress between them.</summary>
-internal sealed record Obstacle(WaitCause Cause, long Mark = 0, Guid Step = default);
+internal sealed record Obstacle(WaitCause Cause, long Mark = 0, Guid Step = default)
+{
+    /// <summary>An erasure waits for the events before it, so those count as steps toward it.</summary>
+    public long Position { get; init; }
+}
 
 /// <summary>One call of <c>WaitAsync</c>. Times count from the call.</summary>
 /// <param name="MayTakeOver">Whether this instance's host runs, so that it takes the table over from a build that has ended.</param>
@@ -98,6 +104,15 @@ internal sealed record WaitState(bool MayTakeOver, TimeSpan StuckTimeout)
     public TimeSpan TailReadAt { get; init; }
 
     public Obstacle? Obstacle { get; init; }
+
+    /// <summary>How far the table has come with each cause during this wait.</summary>
+    public ImmutableDictionary<WaitCause, long> HighestMarks { get; init; } = [];
+
+    /// <summary>The table's owner at the last poll.</summary>
+    public Guid Owner { get; init; }
+
+    /// <summary>How often the owner has changed since a mark has risen.</summary>
+    public int IdleTakeovers { get; init; }
 
     public int IdlePolls { get; init; }
 

@@ -7,7 +7,7 @@ using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli.Events;
 
-/// <summary><c>actorcluster table</c>: the tables and projections that applications keep in their own databases.</summary>
+/// <summary><c>actorcluster table</c>: the tables and projections of applications.</summary>
 internal static class TableCommand
 {
     private static readonly Argument<string> Name = new("name") { Description = "The table or projection, or its ID" };
@@ -21,8 +21,8 @@ internal static class TableCommand
         }),
         new Command("show", "Shows one table with its parked streams") { Name }.Printing(async (client, parsed, stop) =>
         {
-            var (table, _) = await FindAsync(client, parsed.GetValue(Name)!, stop);
-            return new(table, () => PrintWhole(table));
+            var tables = await FindAsync(client, parsed.GetValue(Name)!, stop);
+            return new(tables is [var only] ? only : tables, () => tables.ForEach(PrintWhole));
         }),
         Changing(new("rebuild", "Asks the application to build all rows again. A projection is emptied first"), TableRequest.Rebuild),
         Changing(new("retry", "Asks the application to retry the parked streams now"), TableRequest.Retry),
@@ -33,11 +33,17 @@ internal static class TableCommand
     /// <param name="withProblems">False if the members' warnings have named them.</param>
     public static void Print(TableList list, bool withProblems)
     {
-        Tables.Print(["table", "topic", "state", "position", "lag", "parked", "reported"], list.Tables, table =>
-        [
-            PlainText.OneLine(table.Name), table.Topic, StateOf(table), $"{table.Position}", $"{table.Lag}", $"{table.Parked}",
-            $"{AgeOf(table)} ago",
-        ]);
+        var hasLocal = list.Tables.Any(table => table.Instance is not null);
+        string[] columns = ["table", "topic", "state", "position", "lag", "parked", "reported"];
+        Tables.Print(hasLocal ? [.. columns, "instance"] : columns, list.Tables, table =>
+        {
+            string[] cells =
+            [
+                PlainText.OneLine(table.Name), table.Topic, StateOf(table), $"{table.Position}", $"{table.Lag}", $"{table.Parked}",
+                $"{AgeOf(table)} ago",
+            ];
+            return hasLocal ? [.. cells, PlainText.OneLine(table.Instance ?? "-")] : cells;
+        });
         if (!withProblems)
         {
             return;
@@ -51,41 +57,68 @@ internal static class TableCommand
     private static async Task<TableList> ListAsync(ClusterCalls client, CancellationToken stop) =>
         (await client.GetAsync(TableList.Path, stop)).Read<TableList>();
 
-    /// <returns>The table and its route. The route has its name if that is unique, because the audit trail records the route.</returns>
-    private static async Task<(TableReply Table, string Path)> FindAsync(ClusterCalls client, string name, CancellationToken stop)
+    /// <returns>The reports of one table or projection: one for each of its topics, and for each instance with a local copy.</returns>
+    private static async Task<List<TableReply>> FindAsync(ClusterCalls client, string name, CancellationToken stop)
     {
-        var found = (await ListAsync(client, stop)).Tables.Where(table => table.Name == name || table.Id == name).ToList();
-        return found switch
+        var all = (await ListAsync(client, stop)).Tables;
+        var found = all.Where(table => table.Name == name || table.Id == name || IsPartOf(table, name)).ToList();
+        if (found is [])
         {
-            [var only] => (only, $"{TopicsClient.PathOf(only.Topic)}/tables/{ApiRequest.Escape("table", name)}"),
-            [] => throw new ActorClusterException(ErrorCodes.NotFound, $"no application has reported a table '{name}': see 'table list'"),
-            _ => throw new FormatException(
-                $"several tables have the name '{name}': give the ID {string.Join(" or ", found.Select(Identify))}"),
-        };
+            throw new ActorClusterException(ErrorCodes.NotFound, $"no application has reported a table '{name}': see 'table list'");
+        }
+
+        var hasOneOfEach = found.DistinctBy(table => (table.Name, table.Instance)).Count() == found.Count;
+        var isOfOneContext = found.DistinctBy(table => (table.Context, IsLocal: table.Instance is not null)).Count() == 1;
+        if (!hasOneOfEach || !isOfOneContext)
+        {
+            throw new FormatException($"several tables have the name '{name}': give the ID {string.Join(" or ", found.Select(Identify))}");
+        }
+
+        return found;
 
         static string Identify(TableReply table) => $"{table.Id} ({PlainText.OneLine(table.Context)}, {table.State})";
     }
+
+    /// <summary>A projection of several topics reports each one, under a name such as <c>sales:orders</c>.</summary>
+    private static bool IsPartOf(TableReply table, string projection) =>
+        table.Kind == "projection" && table.Name == $"{projection}:{table.Topic}";
 
     private static Command Changing(Command command, TableRequest? request)
     {
         command.Arguments.Add(Name);
         return command.Printing(async (client, parsed, stop) =>
         {
-            var (table, path) = await FindAsync(client, parsed.GetValue(Name)!, stop);
-            var call = request is null ? new ApiRequest(HttpMethod.Delete, path) : new(HttpMethod.Post, $"{path}/{command.Name}");
-            var reply = await client.WithRetries().SendAsync(call, Repetition.OnlyIfNotDone, stop);
+            var name = parsed.GetValue(Name)!;
+            var parts = (await FindAsync(client, name, stop)).DistinctBy(each => each.Name).ToList();
+
+            // The rebuild of any one topic covers the whole projection, but each has its own report to forget.
+            foreach (var further in request is null ? parts[1..] : [])
+            {
+                await client.WithRetries().SendAsync(CallFor(further), Repetition.OnlyIfNotDone, stop);
+            }
+
+            var table = parts[0];
+            var reply = await client.WithRetries().SendAsync(CallFor(table), Repetition.OnlyIfNotDone, stop);
             var outcome = request is null ? "is forgotten until its application reports again"
                 : table.State == Json.WordOf(TableState.Silent) ? $"is silent: the {command.Name} begins when its application is back"
                 : $"has a {command.Name} requested: 'actorcluster table list' shows the progress";
-            return Printout.OfChange(reply, $"{table.Name} {outcome}");
+            return Printout.OfChange(reply, $"{(table.Id == name ? table.Name : name)} {outcome}");
+
+            // The audit trail records the route, so that has the table's name unless the operator has given an ID.
+            ApiRequest CallFor(TableReply part)
+            {
+                var path = $"{TopicsClient.PathOf(part.Topic)}/tables/{ApiRequest.Escape("table", part.Id == name ? name : part.Name)}";
+                return request is null ? new(HttpMethod.Delete, path) : new(HttpMethod.Post, $"{path}/{command.Name}");
+            }
         });
     }
 
     private static void PrintWhole(TableReply table)
     {
+        var place = table.Instance is null ? table.Context : $"{table.Context} in instance {table.Instance}";
         PrintLines(
         [
-            $"{table.Kind} {table.Name} of {table.Context}, ID {table.Id}: {StateOf(table)}, reported {AgeOf(table)} ago",
+            $"{table.Kind} {table.Name} of {place}, ID {table.Id}: {StateOf(table)}, reported {AgeOf(table)} ago",
             $"topic {table.Topic}, position {table.Position}, lag {table.Lag}, parked {table.Parked}",
             .. NotesOf(table),
         ]);

@@ -15,6 +15,9 @@ internal sealed class BoardSharing(TableBoard board, IPeerCalls peers)
     /// <summary>Whether a warning about a table's service says why the table fails or is silent.</summary>
     public Func<KnownTable, bool> HasOtherWarning { get; set; } = _ => false;
 
+    /// <summary>Whether an instance of a service still reports.</summary>
+    public Func<string, bool> IsRunning { get; set; } = _ => true;
+
     public Task AddAsync(ReportedTable table) => ShareAsync(new(table, IsForgotten: false));
 
     public Task ForgetAsync(KnownTable table) => ShareAsync(new(new(table.Space, table.Topic, table.Id, table.Report), IsForgotten: true));
@@ -41,6 +44,7 @@ internal sealed class BoardSharing(TableBoard board, IPeerCalls peers)
             var plan = (SpacePlan)(await ofDefault.ReadAsync(new SpacePlanQuery(), Consistency.Local, cancellation)).Result!;
             var groups = plan.Spaces.Select(space => space.Layout.Group).Append(TableSpace.Default.Group).ToHashSet();
             board.Sweep(space => groups.Contains(space.Group));
+            board.DropIdleOfGone(IsRunning);
         }
     }
 

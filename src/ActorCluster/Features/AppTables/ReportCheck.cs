@@ -17,7 +17,7 @@ internal static class ReportCheck
     {
         _ when Names.Check("topic", table.Topic) is { } wrong => wrong.Message,
         _ when table.Id.Length != IdLength || !table.Id.All(char.IsAsciiHexDigitLower) => $"a table's ID has {IdLength} hexadecimal digits",
-        { Name.Length: 0 or > MaxNameLength } or { Context.Length: > MaxNameLength } =>
+        { Name.Length: 0 or > MaxNameLength } or { Context.Length: > MaxNameLength } or { Instance.Length: > MaxNameLength } =>
             $"a name must have 1 to {MaxNameLength} characters",
         var report when Words.Find<TableState>(report.State) is null or TableState.Silent =>
             "the state must be following, checking, failing or idle",

@@ -31,6 +31,9 @@ internal sealed record KnownTable(TableSpace Space, string Topic, string Id, Tab
 
     public bool IsStanding => State is TableState.Failing or TableState.Silent;
 
+    /// <summary>A local table ends with its instance. Whether that should run is for its service to warn of.</summary>
+    public bool IsGone => State == TableState.Silent && Report.Instance is not null;
+
     public bool NeedsAttention => IsStanding || Parked > 0;
 
     public bool IsParked(string key) => Report.ParkedHashes?.Contains(TableReport.HashOf(key)) == true;

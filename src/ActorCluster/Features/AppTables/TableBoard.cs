@@ -65,6 +65,16 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
         }
     }
 
+    /// <summary>An idle table sends no reports, so only its instance's tell whether a local one is still there.</summary>
+    public void DropIdleOfGone(Func<string, bool> isRunning)
+    {
+        var idle = All.FindAll(table => table is { State: TableState.Idle, Report.Instance: not null });
+        foreach (var table in idle.Where(each => each.Age >= KnownTable.SilentAfter && !isRunning(each.Report.Instance!)))
+        {
+            Forget(table.Space, table.Id);
+        }
+    }
+
     /// <summary>Drops the reports of deleted spaces, and a silent table's keys and errors, which may be erased later.</summary>
     public void Sweep(Func<TableSpace, bool> exists)
     {
@@ -76,7 +86,8 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
                 var isSilent = known.State == TableState.Silent;
 
                 // This node may learn of a new space after its first report.
-                if ((known.Age >= KnownTable.SilentAfter && !exists(known.Space)) || (isSilent && known.Age >= SilentKeptFor))
+                var hasNoSpace = known.Age >= KnownTable.SilentAfter && !exists(known.Space);
+                if (hasNoSpace || known.IsGone || (isSilent && known.Age >= SilentKeptFor))
                 {
                     Remove(entry);
                 }
@@ -89,11 +100,14 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
     }
 
     private static bool IsNamesake(Entry entry, ReportedTable table) => entry.Table.Id != table.Id && entry.Table.Topic == table.Topic
-        && entry.Table.Report.Name == table.Report.Name && entry.Table.Report.Context == table.Report.Context;
+        && IsOfSameDatabase(entry.Table.Report, table.Report);
+
+    private static bool IsOfSameDatabase(TableReport one, TableReport other) =>
+        one.Name == other.Name && one.Context == other.Context && one.Instance == other.Instance;
 
     /// <summary>A database that was deleted and created again has a new ID.</summary>
     private bool IsReplacedBy(Entry entry, ReportedTable table) =>
-        entry.Table.Report.Name == table.Report.Name && entry.Table.Report.Context == table.Report.Context
+        IsOfSameDatabase(entry.Table.Report, table.Report)
         && (Show(entry).State == TableState.Silent || TableKeys.IsStandIn(entry.Table.Id));
 
     /// <summary>An instance that has started without its database knows no position. Another instance may still keep the table.</summary>
@@ -113,7 +127,8 @@ internal sealed class TableBoard(TimeProvider time, long maxBytes = 32 << 20)
     {
         lock (_gate)
         {
-            return [.. entries().Select(Show).OrderBy(each => each.Report.Name, StringComparer.Ordinal).ThenBy(each => each.Id)];
+            var shown = entries().Select(Show).Where(each => !each.IsGone);
+            return [.. shown.OrderBy(each => each.Report.Name, StringComparer.Ordinal).ThenBy(each => each.Id)];
         }
     }
 

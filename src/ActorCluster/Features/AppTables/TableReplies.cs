@@ -33,7 +33,7 @@ internal sealed class TableReplies(IReplica replica, TimeProvider time)
         return new(
             table.Id, report.Name, report.Context, table.Kind, table.Topic, Words.Of(state), report.Position,
             Math.Max(0, last - report.Position), isSilent ? null : report.Progress, isSilent || hidesErrors ? null : report.Error,
-            table.Parked, parked, await RequestsAsync(table, cancellation), (long)table.Age.TotalMilliseconds);
+            table.Parked, parked, await RequestsAsync(table, cancellation), (long)table.Age.TotalMilliseconds, report.Instance);
     }
 
     public async Task<TopicStatus?> FindTopicAsync(string topic, CancellationToken cancellation) =>

@@ -81,7 +81,8 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
 
     private async Task RebuildAsync(HttpContext context)
     {
-        var table = Find(context);
+        var tables = Find(context);
+        var table = tables[0];
         var source = await _replies.FindTopicAsync(table.Topic, context.RequestAborted);
         if (table.Report.IsProjection && source is { FirstOffset: > 1 and var first })
         {
@@ -91,7 +92,7 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
             return;
         }
 
-        await ChangeAsync(context, table, new Operation { Put = new() { Key = KeyOf(table, TableRequest.Rebuild) } });
+        await RequestAsync(context, tables, TableRequest.Rebuild);
     }
 
     private Task RetryAsync(HttpContext context)
@@ -106,43 +107,55 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
             AuditedCall.NameDetails(("offset", offset));
         }
 
-        var table = Find(context);
-        var unchanged = table is { Parked: 0, IsStanding: false } ? "the table had no parked stream at its last report" : null;
-        return table.Report.IsProjection
-            ? throw new BadRequestException($"{table.Report.Name} is a projection, which parks no streams")
-            : ChangeAsync(context, table, new Operation { Put = new() { Key = KeyOf(table, TableRequest.Retry) } }, unchanged);
+        var tables = Find(context);
+        var unchanged = tables.Exists(table => table.NeedsAttention) ? null : "the table had no parked stream at its last report";
+        return tables[0].Report.IsProjection
+            ? throw new BadRequestException($"{tables[0].Report.Name} is a projection, which parks no streams")
+            : RequestAsync(context, tables, TableRequest.Retry, unchanged);
     }
 
     private async Task ForgetAsync(HttpContext context)
     {
-        var table = Find(context);
-        var deletions = Enum.GetValues<TableRequest>().Select(each => new Operation { DeleteRange = new() { Key = KeyOf(table, each) } });
+        var tables = Find(context);
+        var deletions =
+            from table in tables
+            from request in Enum.GetValues<TableRequest>()
+            select new Operation { DeleteRange = new() { Key = KeyOf(table, request) } };
         (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), [.. deletions]), context.RequestAborted)).EnsureSuccess();
-        await sharing.ForgetAsync(table);
-        await HttpReplies.WriteAsync(context, new TableAccepted(table.Id));
+        await Task.WhenAll(tables.Select(sharing.ForgetAsync));
+        await HttpReplies.WriteAsync(context, new TableAccepted(tables[0].Id));
     }
 
-    private async Task ChangeAsync(HttpContext context, KnownTable table, Operation change, string? unchanged = null)
+    private async Task RequestAsync(HttpContext context, List<KnownTable> tables, TableRequest request, string? unchanged = null)
     {
-        if (TableKeys.IsStandIn(table.Id))
+        if (tables.Find(table => TableKeys.IsStandIn(table.Id)) is { Report.Name: var name })
         {
-            throw Refusal(RejectionReason.Conflict, $"the application of {table.Report.Name} cannot read its database: repair that first");
+            throw Refusal(RejectionReason.Conflict, $"the application of {name} cannot read its database: repair that first");
         }
 
-        (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), change), context.RequestAborted)).EnsureSuccess();
-        await Changes.WriteAsync(context, new TableAccepted(table.Id), unchanged);
+        var puts = tables.Select(table => new Operation { Put = new() { Key = KeyOf(table, request) } });
+        (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), [.. puts]), context.RequestAborted)).EnsureSuccess();
+        await Changes.WriteAsync(context, new TableAccepted(tables[0].Id), unchanged);
     }
 
-    private KnownTable Find(HttpContext context)
+    /// <returns>One table, or the same local table in each instance.</returns>
+    private List<KnownTable> Find(HttpContext context)
     {
         var topic = context.RouteValue("topic");
         var name = context.NameInPath("table");
-        return sharing.Board.Of(space).FindAll(each => each.Topic == topic && (each.Id == name || each.Report.Name == name)) switch
+        var found = sharing.Board.Of(space).FindAll(each => each.Topic == topic && (each.Id == name || each.Report.Name == name));
+        if (found is [])
         {
-            [var only] => only,
-            [] => throw Refusal(RejectionReason.NotFound, $"no application has reported a table '{name}' of topic '{topic}'"),
-            var all => throw new BadRequestException(
-                $"several databases have a table '{name}': name one of the IDs {string.Join(", ", all.Select(each => each.Id))}"),
-        };
+            throw Refusal(RejectionReason.NotFound, $"no application has reported a table '{name}' of topic '{topic}'");
+        }
+
+        var areCopies = found.TrueForAll(each => each.Report.Instance is not null && each.Report.Context == found[0].Report.Context);
+        if (found.Count > 1 && !areCopies)
+        {
+            throw new BadRequestException(
+                $"several databases have a table '{name}': name one of the IDs {string.Join(", ", found.Select(each => each.Id))}");
+        }
+
+        return found;
     }
 }

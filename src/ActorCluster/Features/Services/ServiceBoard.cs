@@ -68,6 +68,14 @@ internal sealed class ServiceBoard(long maxBytes = 32 << 20)
         }
     }
 
+    public bool Reports(string instance)
+    {
+        lock (_gate)
+        {
+            return _instances.GetValueOrDefault(instance)?.Known.Reports == true;
+        }
+    }
+
     /// <summary>Replaces the circuits of a space, which is null for the default one.</summary>
     public void SetCircuits(string? space, IReadOnlyList<GuardedActivity> activities)
     {

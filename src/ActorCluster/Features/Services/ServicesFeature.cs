@@ -30,6 +30,7 @@ internal sealed class ServicesFeature : ServedFeature
         var board = replica.Services.Add(new ServiceBoard { HasOtherWarning = (service, part) => HasOtherWarning(replica, service, part) });
         replica.TableSharing.HasOtherWarning = table => board.All.Exists(service => service.Id.Space == (table.Space.Name ?? Space.Default)
             && service.Explains(table.Report.Name, isSilent: table.State == TableState.Silent));
+        replica.TableSharing.IsRunning = board.Reports;
         new ServiceUpkeep(board, log, () => replica.Users.HasLeader, replica.UpkeepTime).Start(replica.Background);
         replica.PeerCalls.Answer(ReportsApi.Question, instance =>
         {

@@ -100,6 +100,40 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
         await WaitForAsync("the request is taken", table => table is { State: "idle", Requests: [] }, "--space", "acme");
     }
 
+    [Fact]
+    public async Task A_registered_name_rebuilds_a_projection_in_every_instance_and_a_stopped_instance_leaves_the_list()
+    {
+        Counting[] counters = [new(), new()];
+        _app = await StartLocalAsync(counters[0], "first");
+        using var second = await StartLocalAsync(counters[1], "second");
+        await VisitAsync("ann");
+        await WaitForCountAsync("both instances report a table and two topics", 6);
+        Assert.Matches("instance\\s", await RunAsync("table", "list"));
+        Assert.Equal(4, (await RunAsync("table", "show", "counts")).Split(" in instance ").Length - 1);
+
+        await RunAsync("table", "rebuild", "counts");
+        await Eventually.HoldsAsync("both have rebuilt once", () => counters.All(each => each.Resets == 1));
+
+        await second.StopAsync();
+        await WaitForCountAsync("only the first is listed", 3);
+        Assert.DoesNotContain("silent", await RunAsync("status"));
+
+        Task WaitForCountAsync(string what, int count) => Eventually.HoldsAsync(what, async () =>
+            JsonSerializer.Deserialize<TableList>(await RunAsync("table", "list", "--output", "json"), JsonSerializerOptions.Web)!
+                .Tables.Count(table => table.Instance is not null) == count);
+    }
+
+    private async Task<IHost> StartLocalAsync(Counting counter, string folder)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ActorClusterService:TablesFolder"] = Path.Combine(_folder.FullName, folder);
+        builder.Services.AddActorClusterService("shop").AddActorClusterClient(_cluster.Nodes[0].Client);
+        builder.Services.AddLocalTables<VisitDb>().AddSingleton(counter).AddDbProjection<VisitDb, Counting>("counts");
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
     private async Task StartAsync<TContext>(string? spaces)
         where TContext : DbContext
     {
@@ -158,6 +192,20 @@ public sealed class TableOperationTests(Chromium browser) : IClassFixture<Chromi
         public static Visit Create(Arrived arrived) => s_refusesMarkup && arrived.Visitor == Markup
             ? throw new InvalidOperationException("this visitor is unwelcome")
             : new("", arrived.Visitor);
+    }
+
+    [Topic("departures")]
+    internal sealed record Departed;
+
+    private sealed class Counting : IDbProjection<VisitDb, Arrived>, IDbProjection<VisitDb, Departed>
+    {
+        public int Resets { get; private set; }
+
+        public Task ApplyAsync(VisitDb db, TopicEvent<Arrived> received, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task ApplyAsync(VisitDb db, TopicEvent<Departed> received, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public async Task ResetAsync(VisitDb db, CancellationToken cancellationToken) => Resets++;
     }
 
     private sealed class VisitDb(DbContextOptions<VisitDb> options) : DbContext(options)

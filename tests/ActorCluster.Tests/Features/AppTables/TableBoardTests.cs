@@ -34,6 +34,31 @@ public sealed class TableBoardTests
     }
 
     [Fact]
+    public void A_local_table_ends_with_its_instance_and_raises_no_warning()
+    {
+        var board = new TableBoard(_time);
+        board.Add(Table(1, Following with { Instance = "gone" }));
+        board.Add(Table(2, Following with { Instance = "gone", Name = "Resting", State = "idle" }));
+        board.Add(Table(3, Following with { Instance = "running", Name = "Resting", State = "idle" }));
+        board.DropIdleOfGone(instance => instance == "running");
+        Assert.Equal(3, board.All.Count);
+
+        _time.Now += KnownTable.SilentAfter;
+        Assert.Empty(TableMonitoring.Concerns(board.All));
+        board.DropIdleOfGone(instance => instance == "running");
+        Assert.Equal('3', Assert.Single(board.All).Id[^1]);
+    }
+
+    [Fact]
+    public void An_instance_without_its_local_file_does_not_mark_the_table_of_another()
+    {
+        var board = new TableBoard(_time);
+        board.Add(Table(1, Following with { Instance = "a" }));
+        board.Add(new(Shop, "orders", TableKeys.StandInId("OrderDb", "Orders"), Troubled with { Instance = "b" }));
+        Assert.Equal(["a Following", "b Failing"], board.All.Select(table => $"{table.Report.Instance} {table.State}"));
+    }
+
+    [Fact]
     public void Another_instances_report_counts_only_once_the_running_instance_has_stopped_reporting()
     {
         var board = new TableBoard(_time);

@@ -53,6 +53,7 @@ internal sealed class UsableSpacesApi(
         // A client does not serve the paused spaces that only a wildcard matches.
         usable = usable.ConvertAll(space => space with { IsPaused = pause.Covers(space.Name) })
             .FindAll(space => pattern.Serves(space.Name, space.IsPaused));
+        var existing = plan.Spaces.Select(space => space.Name).Append(Space.Default).Where(IsListed);
         var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}/{space.IsPaused}")]):x}";
         await HttpReplies.WriteAsync(context, new UsableSpaces(
             context.Request.Query["known"] == digest ? null : usable,
@@ -60,7 +61,9 @@ internal sealed class UsableSpacesApi(
             caller?.DefaultSpace ?? Space.Default,
             (long)settings.SleepAfter.TotalMilliseconds,
             HasLeader: plans.IsConfirmed && cluster.Leader is not null,
-            time.GetUtcNow().ToUnixTimeMilliseconds()));
+            time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Withheld: [.. existing.Except(usable.Select(space => space.Name))],
+            IsPaused: pause.Covers(Space.Default)));
 
         bool IsListed(string name) => pattern.Matches(name) && caller?.MayUse(name) != false;
     }

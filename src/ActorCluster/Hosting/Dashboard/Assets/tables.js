@@ -1,4 +1,4 @@
-// The tables and projections that applications keep in their own databases.
+// The tables and projections of applications, in their local files or their own databases.
 
 import { action, confirmed, reasonField } from './actions.js';
 import { get, path, post, remove } from './api.js';
@@ -66,6 +66,7 @@ function card(each, _, all) {
       'Checked': each.progress === null ? undefined : [`${Math.floor(100 * each.progress)}%`, bar(0, each.progress, 'busy')],
       'Topic': topicLink(each.topic),
       'Kind': [`${each.kind} of `, code(each.context)],
+      'Local file of': each.instance ? code(visible(each.instance)) : undefined,
       'ID': hasNamesake ? code(each.id) : undefined,
       'Position': number(each.position),
       'Lag': number(each.lag),
