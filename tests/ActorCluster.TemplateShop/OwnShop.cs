@@ -15,8 +15,14 @@ internal sealed class OwnShop : IShop
     private OwnShop(ShopSettings settings)
     {
         var builder = ApplicationHost.CreateBuilder(settings.Endpoints, _folder);
-        builder.Services.AddOrders(
-            settings.Postgres ?? $"Data Source={Path.Combine(_folder.FullName, "orders.db")}", isPostgres: settings.Postgres is not null);
+        builder.Configuration["ActorClusterService:TablesFolder"] = Path.Combine(_folder.FullName, "tables");
+        if (settings.Postgres is not null)
+        {
+            // The template leaves this to its migrations.
+            ShopTables.CreateAtStart(builder.Services);
+        }
+
+        builder.Services.AddOrders(settings.Postgres);
         var listener = new CommitListener(Commits);
         builder.Services.ConfigureDbContext<OrderDb>(db => db.AddInterceptors(listener));
         _host = builder.Build();
@@ -29,9 +35,6 @@ internal sealed class OwnShop : IShop
     public static async Task<IShop> StartAsync(ShopSettings settings)
     {
         var shop = new OwnShop(settings);
-
-        // With PostgreSQL, the template leaves this to its migrations.
-        await new CreateDatabase(shop._host.Services.GetRequiredService<IServiceScopeFactory>()).StartAsync(CancellationToken.None);
         await shop._host.StartAsync();
         return shop;
     }

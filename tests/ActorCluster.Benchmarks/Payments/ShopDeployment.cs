@@ -35,7 +35,8 @@ internal sealed class ShopDeployment : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => new ActorClusterClient(cluster.Calls()));
-        builder.Services.AddOrders($"Data Source={Path.Combine(_folder.FullName, "orders.db")};Pooling=false");
+        builder.Configuration["ActorClusterService:TablesFolder"] = Path.Combine(_folder.FullName, $"{_hosts.Count}");
+        builder.Services.AddOrders();
         builder.Services.AddSingleton<Bank>(_bank);
         _hosts.Add(builder.Build());
         await _hosts[^1].StartAsync();

@@ -25,7 +25,7 @@ internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IAsyncDisposa
         builder.Services.AddActorClusterService("orders");
         var sqlite = $"Data Source={Path.Combine(folder.FullName, "orders.db")}";
         builder.Services.AddDbContext<OrderDb>(db => _ = postgres is null ? db.UseSqlite(sqlite) : db.UseNpgsql(postgres));
-        builder.Services.AddHostedService<CreateDatabase>().AddAggregate<Order>().AddAggregateTables<OrderDb>();
+        ShopTables.CreateAtStart(builder.Services).AddAggregate<Order>().AddAggregateTables<OrderDb>();
         var host = builder.Build();
         await host.StartAsync();
         return new(folder, host);

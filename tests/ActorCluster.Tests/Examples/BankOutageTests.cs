@@ -20,7 +20,6 @@ public sealed class BankOutageTests : IAsyncLifetime
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-outage-");
     private readonly FaultyBank _bank = new();
     private readonly ConcurrentQueue<string> _invoices = [];
     private TaskOptions _retries = TaskOptions.FromRetryPolicy(new(int.MaxValue, Second));
@@ -45,11 +44,7 @@ public sealed class BankOutageTests : IAsyncLifetime
             }));
     });
 
-    public async Task DisposeAsync()
-    {
-        await _host.DisposeAsync();
-        _folder.Delete(recursive: true);
-    }
+    public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
     public async Task An_outage_of_two_minutes_costs_under_100_calls_and_the_recovery_begins_with_one()
@@ -299,9 +294,9 @@ public sealed class BankOutageTests : IAsyncLifetime
 
     private static Task Down(string key, CancellationToken stop) => Task.FromException(new HttpRequestException("503"));
 
-    private void AddOrders(IServiceCollection services, Template::Bank bank)
+    private static void AddOrders(IServiceCollection services, Template::Bank bank)
     {
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false");
+        Template::Registration.AddOrders(services);
         services.AddSingleton(bank);
     }
 

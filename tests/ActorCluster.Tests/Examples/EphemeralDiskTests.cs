@@ -50,9 +50,8 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
         var archived = 0;
         for (var start = 0; ; start++)
         {
-            // Every other start finds the earlier table, as in a database on another machine. That one is ahead of the log.
             var disk = Directory.CreateDirectory(Path.Combine(program.Folder, "disk"));
-            var (process, url) = await StartServiceAsync(program, start, bank.Urls.Single(), $"orders-{start / 2}.db");
+            var (process, url) = await StartServiceAsync(program, start, bank.Urls.Single());
             await Eventually.HoldsAsync($"the first {archived} orders are restored", async () =>
                 (await ListAsync(url)).Count(row => row.Total <= archived) == archived);
 
@@ -87,12 +86,11 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
         return sources.Values;
     }
 
-    private static async Task<(Process Process, string Url)> StartServiceAsync(ShownProgram program, int start, string bank, string table)
+    private static async Task<(Process Process, string Url)> StartServiceAsync(ShownProgram program, int start, string bank)
     {
         var process = program.Start(
         [
             .. ShownProgram.OneNodeOnFreePorts, "--urls=http://127.0.0.1:0", $"--Bank={bank}",
-            $"--ConnectionStrings:Orders=Data Source={table}",
             $"--ActorCluster:DataDirectory={Path.Combine(program.Folder, "disk")}",
             $"--ActorCluster:Archive:Location={Path.Combine(program.Folder, "archive")}",
             "--ActorCluster:Archive:RestoreWhenEmpty=true", "--ActorCluster:Archive:HandoverTimeout=1s",

@@ -3,6 +3,7 @@ extern alias Template;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -14,27 +15,20 @@ public sealed class OrderCostTests : IAsyncLifetime
     private const int MaxRequests = 100;
     private const int MinMatches = 5;
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-cost-");
     private readonly CostRecorder _recorder = new();
     private ActorClusterTestHost _host = null!;
     private int _orders;
-
-    private string Database => $"Data Source={Path.Combine(_folder.FullName, "orders.db")};Pooling=false";
 
     public async Task InitializeAsync() => _host = await ActorClusterTestHost.StartAsync(services =>
     {
         services.AddActorCluster();
         services.AddClusterApi(provider => _recorder.ClientOf(provider.GetRequiredService<ClusterNode>()));
-        Template::Registration.AddOrders(services, Database);
+        Template::Registration.AddOrders(services);
         services.ConfigureDbContext<Template::OrderDb>(db => db.AddInterceptors(_recorder));
         services.AddSingleton<Template::Bank>(new WaitingBank(() => WhenLastRowIsAsync("placed")));
     });
 
-    public async Task DisposeAsync()
-    {
-        await _host.DisposeAsync();
-        _folder.Delete(recursive: true);
-    }
+    public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
     public Task An_order_takes_this_work_from_its_command_to_its_paid_row() => AssertCostAsync(PayOrderAsync, """
@@ -103,7 +97,9 @@ public sealed class OrderCostTests : IAsyncLifetime
     /// <summary>Uses a connection that is not recorded.</summary>
     private async Task WhenLastRowIsAsync(string status)
     {
-        await using var connection = new SqliteConnection(Database);
+        await using var scope = _host.Services.CreateAsyncScope();
+        var file = scope.ServiceProvider.GetRequiredService<Template::OrderDb>().Database.GetDbConnection().ConnectionString;
+        await using var connection = new SqliteConnection(file);
         await connection.OpenAsync();
         await using var query = new SqliteCommand($"SELECT Id FROM Orders WHERE Id = '{_orders}' AND Status = '{status}'", connection);
         await Eventually.GetAsync($"order {_orders} is {status}", () => query.ExecuteScalarAsync(), everyMs: 2);

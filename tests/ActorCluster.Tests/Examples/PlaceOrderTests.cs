@@ -11,21 +11,16 @@ namespace ActorCluster.Tests.Examples;
 /// <summary>The template's commit that begins an order's stream and starts its payment.</summary>
 public sealed class PlaceOrderTests : IAsyncLifetime
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-place-");
     private readonly Template::Bank _bank = new();
     private ActorClusterTestHost _host = null!;
 
     public async Task InitializeAsync() => _host = await ActorClusterTestHost.StartAsync(services =>
     {
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(_folder.FullName, "orders.db")};Pooling=false");
+        Template::Registration.AddOrders(services);
         services.AddSingleton(_bank);
     });
 
-    public async Task DisposeAsync()
-    {
-        await _host.DisposeAsync();
-        _folder.Delete(recursive: true);
-    }
+    public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
     public async Task Of_concurrent_orders_with_one_id_only_the_stored_one_is_accepted_and_charged()

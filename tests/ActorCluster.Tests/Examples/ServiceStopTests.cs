@@ -134,7 +134,8 @@ public sealed class ServiceStopTests : IAsyncLifetime
         builder.Configuration.AddInMemoryCollection([new("ActorClusterService:RequestGrace", grace)]);
         builder.Services.AddRoutingCore().AddActorClusterClient($"{_node.Node.Settings.Self.Client}")
             .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
-        Template::Registration.AddOrders(builder.Services, $"Data Source={Path.Combine(_folder.FullName, "orders.db")};Pooling=false");
+        builder.Configuration["ActorClusterService:TablesFolder"] = Path.Combine(_folder.FullName, "tables");
+        Template::Registration.AddOrders(builder.Services);
         builder.Services.AddSingleton<Template::Bank>(_bank);
         add?.Invoke(builder.Services);
         _app = builder.Build();

@@ -21,12 +21,8 @@ using Xunit.Sdk;
 namespace ActorCluster.Tests.Examples;
 
 /// <summary>What a beginner hears about a service that grows from the template.</summary>
-public sealed class TemplateMistakeTests : IDisposable
+public sealed class TemplateMistakeTests
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-template-");
-
-    public void Dispose() => _folder.Delete(recursive: true);
-
     [Theory]
     [Long]
     [InlineData("await context.Activity<Charge>().CallAsync(new OrderPlaced(\"tea\", 5))")]
@@ -152,9 +148,9 @@ public sealed class TemplateMistakeTests : IDisposable
             : ActivitySamplingResult.None;
     }
 
-    private Task<ActorClusterTestHost> StartAsync(Action<IServiceCollection> add) => ActorClusterTestHost.StartAsync(services =>
+    private static Task<ActorClusterTestHost> StartAsync(Action<IServiceCollection> add) => ActorClusterTestHost.StartAsync(services =>
     {
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(_folder.FullName, "orders.db")};Pooling=false");
+        Template::Registration.AddOrders(services);
         add(services);
     });
 

@@ -83,7 +83,7 @@ public sealed class TemplateTests
     private static async Task AssertTestAsync(Dictionary<string, string> sources, string test, string expected)
     {
         sources["Program.cs"] = $"""
-            using var tests = new OrderTests();
+            var tests = new OrderTests();
             var failure = await Xunit.Record.ExceptionAsync(tests.{test});
             Console.WriteLine(failure?.ToString() ?? "The test has passed");
             """;

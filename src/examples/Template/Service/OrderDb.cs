@@ -19,15 +19,3 @@ public class MigrationsFactory : IDesignTimeDbContextFactory<OrderDb>
     public OrderDb CreateDbContext(string[] args) =>
         new(new DbContextOptionsBuilder<OrderDb>().UseNpgsql().UseAggregateTables().Options);
 }
-
-/// <summary>SQLite has no migrations here: delete its file after a change of the model. The events fill it again.</summary>
-public class CreateDatabase(IServiceScopeFactory scopes) : IHostedService
-{
-    public async Task StartAsync(CancellationToken stop)
-    {
-        await using var scope = scopes.CreateAsyncScope();
-        await scope.ServiceProvider.GetRequiredService<OrderDb>().Database.EnsureCreatedAsync(stop);
-    }
-
-    public Task StopAsync(CancellationToken stop) => Task.CompletedTask;
-}

@@ -11,8 +11,7 @@ else
     builder.Services.AddActorClusterClient();   // needs "ActorCluster": instances that share a database must share a cluster
 }
 
-var sqlite = builder.Configuration.GetConnectionString("Orders") ?? "Data Source=orders.db";
-builder.Services.AddOrders(postgres ?? sqlite, isPostgres: postgres is not null);
+builder.Services.AddOrders(postgres);
 
 var app = builder.Build();
 app.UseActorClusterErrors();   // a refusal becomes 409, and the cluster's outage 503, with problem details

@@ -9,23 +9,22 @@ public static class Registration
     /// <summary>After five failures or timeouts in a row, an instance's circuit breaker opens, and only probes reach the bank.</summary>
     private static readonly ActivityGuard BankGuard = new() { Timeout = TimeSpan.FromSeconds(10) };
 
-    public static void AddOrders(this IServiceCollection services, string connectionString, bool isPostgres = false)
+    public static void AddOrders(this IServiceCollection services, string? postgres = null)
     {
         services.AddActorClusterService("orders",   // owns the names below, and reports how it does
             service => service.KeepCompletedWorkflows = TimeSpan.FromDays(30));
         services.AddAggregate<Order>().AddRefusal<OrderRefusedException>(status: 409);
         services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>().AddActivity<Refund>())
             .GuardActivity<Charge>(BankGuard).GuardActivity<Refund>(BankGuard);
-        if (isPostgres)
+        if (postgres is null)
         {
-            services.AddDbContextPool<OrderDb>(db => db.UseNpgsql(connectionString));   // your migrations create the tables
+            services.AddLocalTables<OrderDb>();   // a file of this instance, which fills and replaces itself
         }
         else
         {
-            services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
+            services.AddDbContextPool<OrderDb>(db => db.UseNpgsql(postgres)).AddAggregateTables<OrderDb>();   // needs your migrations
         }
 
-        services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();
     }
 }

@@ -3,12 +3,8 @@ using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
-public sealed class OrderTests : IDisposable
+public sealed class OrderTests
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
-
-    public void Dispose() => _folder.Delete(recursive: true);
-
     /// <summary>A decision is a plain function, so its test needs no host.</summary>
     [Fact]
     public void A_paid_order_cannot_be_canceled() => Assert.Empty(Order.Cancel(new("1", "tea", 5, "paid")));
@@ -64,9 +60,9 @@ public sealed class OrderTests : IDisposable
         Assert.Equal(["3"], bank.Charges.Keys);
     }, seeds: 5);
 
-    private Task<ActorClusterTestHost> StartAsync(Bank bank) => ActorClusterTestHost.StartAsync(services =>
+    private static Task<ActorClusterTestHost> StartAsync(Bank bank) => ActorClusterTestHost.StartAsync(services =>
     {
-        services.AddOrders($"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false");
+        services.AddOrders();
         services.AddSingleton(bank);
     });
 

@@ -6,6 +6,7 @@ using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Breakers;
 
@@ -23,7 +24,7 @@ public sealed class GuardedActivityTests
         using var shop = await new HostBuilder().ConfigureServices(services =>
         {
             services.AddActorClusterClient($"{follower.Client}");
-            Template::Registration.AddOrders(services, $"Data Source={Path.Combine(cluster.Layout.DataDirectory, "o.db")};Pooling=false");
+            ShopTables.AddLocalOrders(services, Path.Combine(cluster.Layout.DataDirectory, "tables"));
             services.AddSingleton<Template::Bank>(bank);
         }).StartAsync();
         await using var scope = shop.Services.CreateAsyncScope();

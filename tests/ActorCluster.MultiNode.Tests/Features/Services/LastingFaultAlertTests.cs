@@ -10,6 +10,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Services;
 
@@ -52,7 +53,7 @@ public sealed class LastingFaultAlertTests
     private static Task<IHost> StartShopAsync(ServedNode node) => new HostBuilder().ConfigureServices(services =>
     {
         services.AddActorClusterClient(node.Client);
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false");
+        ShopTables.AddOrdersIn(services, db => db.UseSqlite($"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false"));
         services.AddWorkflows(tasks => tasks.AddOrchestratorFunc("Misspelt", context => context.CallActivityAsync("Chrage")));
     }).StartAsync();
 

@@ -11,6 +11,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Services;
 
@@ -101,7 +102,7 @@ public sealed class OneWarningTests : IAsyncLifetime
     private static Task<IHost> StartShopAsync(string cluster, ServedNode node) => new HostBuilder().ConfigureServices(services =>
     {
         services.AddActorClusterClient(cluster);
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false");
+        ShopTables.AddOrdersIn(services, db => db.UseSqlite($"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false"));
         services.AddSingleton<Template::Bank, BrokenBank>();
     }).StartAsync();
 

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Playwright;
 using Xunit;
 using static Microsoft.Playwright.Assertions;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Page;
 
@@ -50,7 +51,7 @@ public sealed class BankOutagePageTests(Chromium browser) : IClassFixture<Chromi
     private static Task<IHost> StartAsync(ServedNode node) => new HostBuilder().ConfigureServices(services =>
     {
         services.AddActorClusterClient(node.Client);
-        Template::Registration.AddOrders(services, $"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false");
+        ShopTables.AddLocalOrders(services, Path.Combine(node.Folder, Path.GetRandomFileName()));
         services.AddSingleton<Template::Bank, BrokenBank>();
     }).StartAsync();
 

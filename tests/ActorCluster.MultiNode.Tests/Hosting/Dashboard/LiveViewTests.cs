@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Xunit;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Page;
 
@@ -51,7 +52,7 @@ public sealed class LiveViewTests(Chromium browser) : IClassFixture<Chromium>
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls($"http://{address}");
         builder.Services.AddRoutingCore().AddActorClusterClient(node.Client);
-        Template::Registration.AddOrders(builder.Services, $"Data Source={Path.Combine(node.Folder, "orders.db")};Pooling=false");
+        ShopTables.AddLocalOrders(builder.Services, Path.Combine(node.Folder, "tables"));
         builder.Services.AddSingleton(bank);
         var app = builder.Build();
         Delegate follow = Template::OrderChanges.FollowAsync;

@@ -93,7 +93,7 @@ public sealed class OperatedShop : IAsyncLifetime
         _service = new HostBuilder().ConfigureServices(services =>
         {
             services.AddActorClusterClient($"Endpoints={Endpoints};CaFile={CaFile};User=root;Password={Password}");
-            Template::Registration.AddOrders(services, database, isPostgres: true);
+            Template::Registration.AddOrders(services, database);
             services.AddSingleton(_faults).AddSingleton<Template::Bank>(_faults).AddConsumer<SendReceipt>("receipts");
         }).Build();
         await Eventually.HoldsAsync("it serves", async () => await Record.ExceptionAsync(() => Root.Keys.PutAsync("k", "v")) is null);

@@ -7,6 +7,7 @@ using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.TestHost;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Xunit;
 
@@ -132,8 +133,7 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
             return;
         }
 
-        var database = $"Data Source={Path.GetRandomFileName()}";
-        services.AddDbContextPool<OrderDb>(db => db.UseSqlite(database)).AddHostedService<NewDatabase>().AddScoped<OrderService>();
+        services.AddHostedService<RowWithoutSpace>().AddScoped<OrderService>();
         // Registration.cs
         services.AddSingleton(Outages).AddSingleton<Warehouse, UnreliableWarehouse>();
     }
@@ -165,21 +165,21 @@ internal sealed class GrownShop(FaultMode faults) : IAsyncDisposable
         await app.StartAsync();
     }
 
-    private sealed class NewDatabase(IServiceScopeFactory scopes) : IHostedService
+    /// <summary>A migration of a shared database would leave such a row.</summary>
+    private sealed class RowWithoutSpace(IServiceScopeFactory scopes) : IHostedService
     {
         public async Task StartAsync(CancellationToken stop)
         {
             await using var scope = scopes.CreateAsyncScope();
-            var database = scope.ServiceProvider.GetRequiredService<OrderDb>().Database;
-            await database.EnsureCreatedAsync(stop);
-
-            // A migration of the old database would leave such a row.
-            await database.ExecuteSqlAsync(
-                $"""
+            var file = scope.ServiceProvider.GetRequiredService<OrderDb>().Database.GetDbConnection().DataSource;
+            await using var connection = new SqliteConnection($"Data Source={file};Pooling=false");
+            await connection.OpenAsync(stop);
+            await using var insert = connection.CreateCommand();
+            insert.CommandText = """
                 insert into Orders (TenantSpace, SourceKey, SourceKeyHash, SourceVersion, SourceOffset, Id, Item, Total, Status)
                 values ('', 'old', '', 1, 1, 'old', 'tea', 5, 'placed')
-                """,
-                stop);
+                """;
+            await insert.ExecuteNonQueryAsync(stop);
         }
 
         public Task StopAsync(CancellationToken stop) => Task.CompletedTask;

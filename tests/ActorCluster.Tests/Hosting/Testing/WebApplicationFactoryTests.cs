@@ -103,7 +103,6 @@ public sealed class WebApplicationFactoryTests : IAsyncLifetime
 
     private IWebHostBuilder Configure(IWebHostBuilder host) => host
         .UseContentRoot(_folder.FullName)
-        .UseSetting("ConnectionStrings:Orders", $"Data Source={Path.Combine(_folder.FullName, Path.GetRandomFileName())};Pooling=false")
         .UseSetting("ActorCluster:Members:n1:Client", "127.0.0.1:0")
         .UseSetting("ActorCluster:Members:n1:Http", "127.0.0.1:0")
         .UseSetting("ActorCluster:Members:n1:Remoting", "127.0.0.1:0")

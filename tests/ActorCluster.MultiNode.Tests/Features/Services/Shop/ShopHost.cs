@@ -6,12 +6,12 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OrderDb = Template::OrderDb;
 using OrderService = Template::OrderService;
+using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Services.Shop;
 
@@ -40,9 +40,8 @@ internal static class ShopHost
         builder.Configuration.AddInMemoryCollection([new("ActorClusterService:MinInstances", "2")]);
         var bank = new SlowBank();
         var services = builder.Services.AddRoutingCore().AddActorClusterClient(cluster);
-        Template::Registration.AddOrders(services, connectionString: "");
-        services.Remove(services.First(useSqlite => useSqlite.ServiceType == typeof(IDbContextOptionsConfiguration<OrderDb>)));
-        services.ConfigureDbContext<OrderDb>(db => db.UseNpgsql(postgres)).AddSingleton<Template::Bank>(bank);
+        ShopTables.AddOrdersIn(services, db => db.UseNpgsql(postgres));
+        services.AddSingleton<Template::Bank>(bank);
 
         await using var app = builder.Build();
         app.MapPost("/orders/{id}", async (string id, OrderService orders) =>
