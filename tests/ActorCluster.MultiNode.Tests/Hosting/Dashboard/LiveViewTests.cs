@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Xunit;
-using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 
 namespace ActorCluster.MultiNode.Tests.Page;
 
@@ -52,7 +51,8 @@ public sealed class LiveViewTests(Chromium browser) : IClassFixture<Chromium>
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls($"http://{address}");
         builder.Services.AddRoutingCore().AddActorClusterClient(node.Client);
-        ShopTables.AddLocalOrders(builder.Services, Path.Combine(node.Folder, "tables"));
+        builder.Configuration["ActorClusterService:TablesFolder"] = Path.Combine(node.Folder, Path.GetRandomFileName());
+        Template::Registration.AddOrders(builder.Services);
         builder.Services.AddSingleton(bank);
         var app = builder.Build();
         Delegate follow = Template::OrderChanges.FollowAsync;
