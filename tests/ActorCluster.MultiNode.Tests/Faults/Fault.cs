@@ -102,7 +102,7 @@ internal static class ProcessFaults
     {
         foreach (var node in nodes) node.Pause();
         await target.LastAsync(50, mostMs);
-        var asked = Task.WhenAll(nodes.Select(target.Load.ReadAllAsync));
+        var asked = Task.WhenAll(nodes.Select(each => target.Load.ReadAllAsync(each)));
         await target.LastAsync(20, 60);
         foreach (var node in nodes) node.Resume();
         await asked;

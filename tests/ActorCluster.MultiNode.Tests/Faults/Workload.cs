@@ -81,8 +81,10 @@ internal sealed class Workload
     /// Asks a node for every key at every level that says something of its age, by clients of their own, who wait for their answers: those of a node that stands still come
     /// once it goes on.
     /// </summary>
+    /// <param name="node">The node to ask.</param>
+    /// <param name="countsRefusals">Whether an error that comes before the readers give up counts as a response too.</param>
     /// <returns>How many were answered.</returns>
-    public async Task<int> ReadAllAsync(FaultNode node)
+    public async Task<int> ReadAllAsync(FaultNode node, bool countsRefusals = false)
     {
         using var channel = cluster.Channel(node.Client);
         using var patience = new CancellationTokenSource(ReaderPatience);
@@ -94,7 +96,8 @@ internal sealed class Workload
             try
             {
                 var calls = new RecordedCalls($"reader{Interlocked.Increment(ref readers)}", operations.Enqueue);
-                return (await calls.GetAsync(new PlainChannel(channel, Space), key, level, patience.Token)).Error is null;
+                var result = await calls.GetAsync(new PlainChannel(channel, Space), key, level, patience.Token);
+                return result.Error is null || (countsRefusals && !patience.IsCancellationRequested);
             }
             catch (ActorCluster.Client.Wire.UnreachableException)
             {

@@ -51,13 +51,16 @@ public sealed class PartitionSpec
             network.Isolate(leader.Number);
             await cluster.LeaderAmongAsync([.. cluster.Nodes.Where(node => node != leader)]);
             await load.WhenWritingAsync(100);
-            var asked = load.ReadAllAsync(leader);
+
+            // The cut lasts until the others have written. If that outlasts a read's timeout, a refusal is the right response.
+            var asked = load.ReadAllAsync(leader, countsRefusals: true);
             await load.WhenWritingAsync();
             leader.Resume();
             await load.WhenWritingAsync(100);
             network.HealAll();
             Assert.True(await asked > 0, "it answered none of those who asked while it stood still");
             await cluster.WhenServingAsync();
+            Assert.True(await load.ReadAllAsync(leader) > 0, "it answers no read although the cut has healed");
         }
 
         var broken = await load.StopAndJudgeAsync();
