@@ -8,11 +8,14 @@ public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
 {
     private const int MaxSeedOffset = 1_000_000_000;
 
+    // A recording run rewrites the files as its classes pass, and all slices of one process must agree on one plan.
+    private static readonly Lazy<Dictionary<string, double>> DefaultDurations = new(() => ReadDurations(isLong: false));
+    private static readonly Lazy<Dictionary<string, double>> LongDurations = new(() => ReadDurations(isLong: true));
+
     public static Tier Current => Parse(Environment.GetEnvironmentVariable("TIER"));
 
     /// <summary>The seconds of each class. One that the long tier has not recorded counts with its time in the default tier.</summary>
-    internal Dictionary<string, double> Durations =>
-        ClassDurations.Read(IsLong).UnionBy(ClassDurations.Read(isLong: false), each => each.Key).ToDictionary();
+    internal Dictionary<string, double> Durations => (IsLong ? LongDurations : DefaultDurations).Value;
 
     private SlicePlan Plan => field ??= new(Durations, Slices);
 
@@ -49,4 +52,7 @@ public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
 
     /// <summary>A slice has whole classes, because their tests share fixtures.</summary>
     public bool Includes(string className, bool isLong) => (IsLong || !isLong) && (Slices == 1 || Plan.SliceOf(className) == Slice);
+
+    private static Dictionary<string, double> ReadDurations(bool isLong) =>
+        ClassDurations.Read(isLong).UnionBy(ClassDurations.Read(isLong: false), each => each.Key).ToDictionary();
 }
