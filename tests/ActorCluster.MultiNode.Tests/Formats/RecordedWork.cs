@@ -17,7 +17,9 @@ internal sealed class RecordedWork(HttpClient http, string place)
         using var http = EarlierPlatformTests.HttpOf(node, "default");
         var work = new RecordedWork(http, place);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddActorClusterService("recorded");
+
+        // Programs that share a name are builds of one service, and a build that lacks another's topic is refused.
+        builder.Services.AddActorClusterService($"{place}-worker");
         builder.Services.AddActorClusterClient(EarlierPlatformTests.OptionsOf(node, "default"));
         RecordedOrders.AddTo(builder.Services, place, work.RunAsync);
         using var host = builder.Build();
