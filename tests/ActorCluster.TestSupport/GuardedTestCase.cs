@@ -7,8 +7,11 @@ namespace ActorCluster.TestSupport;
 /// <summary>Runs a test with the outside programs that it declares, and fails it if it hangs.</summary>
 internal sealed class GuardedTestCase : XunitTestCase
 {
-    /// <summary>In the long tier, tests without a mark also run many more seeds.</summary>
-    public static readonly int DefaultTimeoutMinutes = Tier.Pick(3, 10);
+    /// <summary>
+    /// It only detects a hang. In the long tier, tests without a mark also run many more seeds, and seven classes that compute for minutes
+    /// can share two cores.
+    /// </summary>
+    public static readonly int DefaultTimeoutMinutes = Tier.Pick(3, 20);
 
     private readonly IXunitTestCase _test = null!;
     private readonly FixtureWatchdog _watchdog = null!;

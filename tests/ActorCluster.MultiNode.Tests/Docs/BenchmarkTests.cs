@@ -9,21 +9,21 @@ public sealed class BenchmarkTests
 {
     private static readonly string[] Briefly = ["--rounds", "1", "--warm-up", "0", "--pace", "0.1"];
 
-    [TheoryNeeding("postgres"), Long(TimeoutMinutes = 10)]
+    [TheoryNeeding("postgres"), Long]
     [InlineData("orders", "one caller")]
     [InlineData("production", "one caller")]
     [InlineData("commands", "One stream")]
     public Task Both_sides_of_a_comparison_with_Marten_run(string table, string row) =>
         AssertFullTableAsync("Marten", ["compare", "--only", table, "--rows", row, .. Briefly]);
 
-    [FactNeeding("etcd", "go"), Long(TimeoutMinutes = 10)]
+    [FactNeeding("etcd", "go"), Long]
     public Task Both_sides_of_the_comparison_with_etcd_run() => AssertFullTableAsync("etcd", ["compare", "--only", "keys", .. Briefly]);
 
-    [FactNeeding("nats-server"), Long(TimeoutMinutes = 10)]
+    [FactNeeding("nats-server"), Long]
     public Task Both_sides_of_the_comparison_with_NATS_run() =>
         AssertFullTableAsync("JetStream", ["compare", "--only", "events", .. Briefly]);
 
-    [FactNeeding("linux"), Long(TimeoutMinutes = 10)]
+    [FactNeeding("linux"), Long]
     public Task Each_feature_runs_through_each_interface() =>
         AssertFullTableAsync("Kafka", ["features", "--rounds", "1", "--seconds", "0.01"]);
 

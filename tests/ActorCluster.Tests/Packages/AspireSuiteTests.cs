@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>Runs tests/ActorCluster.AspireTests, which is not in the solution.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 15)]
+[Long]
 public sealed class AspireSuiteTests(PackedClone packed)
 {
     private const string Suite = "tests/ActorCluster.AspireTests";

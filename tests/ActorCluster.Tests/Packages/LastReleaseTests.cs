@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>The last release's programs, unchanged, on today's packages. A failure here means that an upgrade breaks users' code.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 20)]
+[Long]
 public sealed class LastReleaseTests(PackedClone packed)
 {
     [FactNeeding("git")]

@@ -8,7 +8,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>The packages say which versions they work with.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 15)]
+[Long]
 public sealed class PackageVersionTests(PackedClone packed)
 {
     [FactNeeding("git")]

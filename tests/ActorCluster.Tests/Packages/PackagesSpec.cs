@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>The packages that <c>dotnet pack</c> makes, in projects that know nothing of this repository.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 15)]
+[Long]
 public sealed class PackagesSpec(PackedClone packed)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);

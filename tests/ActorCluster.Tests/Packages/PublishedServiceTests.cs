@@ -10,7 +10,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>A service carries only what it uses, and works as a new user first runs it.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 15)]
+[Long]
 public sealed class PublishedServiceTests(PackedClone packed)
 {
     private const long MaxBytes = 90_000_000;

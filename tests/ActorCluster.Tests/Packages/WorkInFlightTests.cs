@@ -10,7 +10,7 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>Programs are killed on the last release's packages, get today's packages, and finish.</summary>
 [Collection(nameof(PackagesSpec))]
-[Long(TimeoutMinutes = 20)]
+[Long]
 public sealed class WorkInFlightTests(PackedClone packed) : IDisposable
 {
     /// <summary>

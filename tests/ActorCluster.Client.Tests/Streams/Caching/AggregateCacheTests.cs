@@ -143,7 +143,7 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
         Assert.Equal(0, ((ActorClusterClient)host.Cluster).Calls.State.Get<AggregateCache>().Bytes);
     }
 
-    [Fact, Long(TimeoutMinutes = 20)]
+    [Fact, Long]
     public Task A_million_streams_pass_through_a_bounded_cache() => PassThroughAsync(streams: 1_000_000, cacheBytes: 32 << 20);
 
     [Fact]

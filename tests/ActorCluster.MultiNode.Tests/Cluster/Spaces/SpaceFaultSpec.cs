@@ -5,7 +5,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
-[Long(TimeoutMinutes = 12)]
+[Long]
 [Collection(nameof(RunsAlone))]
 public sealed class SpaceFaultSpec
 {

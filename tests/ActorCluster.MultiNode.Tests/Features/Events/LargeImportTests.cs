@@ -26,7 +26,7 @@ public sealed class LargeImportTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    [Long(TimeoutMinutes = 15)]
+    [Long]
     public async Task A_million_events_pass_through_small_heaps_and_kills()
     {
         var source = Path.Combine(_folder, "source.jsonl");

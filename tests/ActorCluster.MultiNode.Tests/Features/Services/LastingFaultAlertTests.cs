@@ -15,7 +15,7 @@ using ShopTables = Template::ActorCluster.TemplateShop.ShopTables;
 namespace ActorCluster.MultiNode.Tests.Services;
 
 /// <summary>The alerts about workflows and tables wait for minutes, so their faults run at the same time.</summary>
-[Long(TimeoutMinutes = 12)]
+[Long]
 public sealed class LastingFaultAlertTests
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(8);
