@@ -167,6 +167,38 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(["0 0 0", $"1 1 {newEvents}"], await (await members.StartAsync<Old>()).RowsAsync());
     }
 
+    /// <summary>The table's position is still right, because the restore loses no event.</summary>
+    [Theory]
+    [Long]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public async Task A_stream_gets_its_row_back_if_a_restore_undoes_its_erasure(bool keepsRunning, bool erasesAnother)
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Old>();
+        await members.JoinAsync(3);
+        using var backup = new MemoryStream();
+        await Cluster.Backups.SaveAsync(backup);
+        await members.EraseAsync("0");
+        Assert.Equal(["1 1 0", "2 2 0"], await app.RowsAsync());
+        if (!keepsRunning)
+        {
+            await StopAllAsync();
+        }
+
+        await Cluster.Spaces.RestoreAsync(members.Space, new MemoryStream(backup.ToArray()), new() { Replace = true, Paused = false });
+        if (erasesAnother)
+        {
+            await members.EraseAsync("1");
+        }
+
+        app = keepsRunning ? app : await members.StartAsync<Old>();
+        string[] expected = erasesAnother ? ["0 0 0", "2 2 0"] : ["0 0 0", "1 1 0", "2 2 0"];
+        Assert.Equal(expected, await app.RowsAsync());
+    }
+
     [Fact]
     public async Task The_rows_of_a_deleted_topic_go()
     {

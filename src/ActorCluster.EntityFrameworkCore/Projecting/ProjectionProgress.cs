@@ -14,6 +14,9 @@ internal sealed record ProjectionProgress(Guid Identity, Guid Owner, long Positi
     /// <summary>The last erasure that the rows have followed; null for a projection's class that follows none.</summary>
     public long? Erasure { get; init; }
 
+    /// <summary>The last erasure that an aggregate's table has followed and found in the topic's feed; null without one.</summary>
+    public long? ListedErasure { get; init; }
+
     /// <summary>The tenant of the space's name whose rows these are; null in the default space.</summary>
     public long? Tenant { get; init; }
 

@@ -105,6 +105,12 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     private async Task<bool> FollowErasuresAsync(CancellationToken cancellation)
     {
+        if (_erasurePass is null && await table.IsErasureUndoneAsync(Progress, cancellation))
+        {
+            // The next takeover begins the check.
+            return false;
+        }
+
         var (erasure, from) = _erasurePass ?? (_noticedErasure!.Value, "");
 
         // The deletion of a topic counts as an erasure too, but lists no keys.
@@ -115,7 +121,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         }
 
         var followed = _hasFeed ? Progress.Erasure : null;
-        var page = await new ErasureList(table.Calls, table.Topic).ReadSinceAsync(followed, from, MaxStepRows, cancellation);
+        var page = await table.Erasures.ReadSinceAsync(followed, from, MaxStepRows, cancellation);
         var keys = await table.UseRowsAsync(rows => rows.FindErasedAsync(page.Streams, cancellation));
         if (keys.Count > 0 && !await RefreshAsync(new(keys, Progress) { AreErased = true }, cancellation))
         {
@@ -123,7 +129,15 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         }
 
         _erasurePass = page.Next is { } next ? (erasure, next) : null;
-        return _erasurePass is not null || await RetryAsync(Progress with { Erasure = erasure }, cancellation);
+        if (_erasurePass is not null)
+        {
+            return true;
+        }
+
+        // The last erasure can also be another topic's, or this one's deletion.
+        var isListed = _hasFeed && await table.Erasures.HasAsync(erasure, cancellation);
+        var listed = isListed ? erasure : Progress.ListedErasure;
+        return await RetryAsync(Progress with { Erasure = erasure, ListedErasure = listed }, cancellation);
     }
 
     private async Task<bool> CheckAsync(TableStep step, CancellationToken cancellation)

@@ -25,6 +25,8 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
 
     public ParkedRows ParkedRows => field ??= new(Name);
 
+    public ErasureList Erasures => field ??= new(Calls, Topic);
+
     public override int MaxBatchEvents => 1024;
 
     public override bool RepairsItself => true;
@@ -80,6 +82,10 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         await Database.UseAsync(db => Markers.RequestRetryAsync(db, cancellation));
         Local.WakeOwner();
     }
+
+    /// <summary>Whether a restore may have brought back a stream whose row is deleted, although the position is still right.</summary>
+    public async Task<bool> IsErasureUndoneAsync(ProjectionProgress progress, CancellationToken cancellation) =>
+        progress.ListedErasure is { } listed && !await Erasures.HasAsync(listed, cancellation);
 
     public bool HasRow(T? state) => state is not null && deletesRowWhen?.Invoke(state) != true;
 
@@ -188,7 +194,8 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
             && (stored.Position > 0 || await UseRowsAsync(rows => rows.ListAsync(fromHash: null, limit: 1, cancellation)) is not []);
         var rewound = isRestored ? await RewindAsync(stored, cancellation) : null;
         var firstOffset = await Source.FirstOffsetAsync(cancellation);
-        var next = TableMachine.TakeOver(stored, new(end, firstOffset, hasOthersRows, rewound));
+        var isErasureUndone = await IsErasureUndoneAsync(stored, cancellation);
+        var next = TableMachine.TakeOver(stored, new(end, firstOffset, hasOthersRows, rewound) { IsErasureUndone = isErasureUndone });
         if (isRestored)
         {
             Log.LogWarning("Topic '{Topic}' has gone back, as after a restore, so {Table} drops the events that it has lost", Topic, Name);

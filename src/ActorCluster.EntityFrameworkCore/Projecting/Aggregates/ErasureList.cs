@@ -30,6 +30,10 @@ internal sealed class ErasureList(ClusterCalls calls, string topic)
         return (await calls.GetAsync(path, cancellation).ConfigureAwait(false)).Read<ErasuresReply>();
     }
 
+    /// <summary>Whether the feed has an erasure. It loses one by a restore, or with its topic.</summary>
+    public async Task<bool> HasAsync(long erasure, CancellationToken cancellation) =>
+        erasure > 0 && (await ReadAfterAsync(erasure, max: 1, cancellation)).IsContinuation;
+
     /// <summary>
     /// A page of the streams that were erased since an erasure. It lists all erased streams unless the feed has that erasure, which it
     /// lacks after an upgrade, a restore or the topic's deletion.

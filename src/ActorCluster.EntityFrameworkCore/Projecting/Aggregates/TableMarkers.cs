@@ -8,7 +8,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// Stores a table's <see cref="ProjectionProgress"/> in further rows among the projections, so that it needs no migration:
 /// <code>
 /// row        Position           PublishedAtUnixMs                  Owner
-/// #erasures  last erasure
+/// #erasures  last erasure       last listed erasure
 /// #tenant    tenant
 /// #check     cursor             8 × phase + 2 × finding + urgency  step
 /// #parked    number of streams  undecided through                  request for a retry
@@ -40,6 +40,7 @@ internal sealed class TableMarkers(string table)
         return progress with
         {
             Erasure = Find("#erasures")?.Position ?? 0,
+            ListedErasure = Find("#erasures")?.PublishedAtUnixMs,
             Tenant = Find("#tenant")?.Position,
             Check = Find("#check") is { PublishedAtUnixMs: { } code } check
                 ? new((CheckPhase)(code / 8), check.Position, IsUrgent: code % 2 == 1)
@@ -74,6 +75,7 @@ internal sealed class TableMarkers(string table)
     public async Task SaveAsync(DbContext db, ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation)
     {
         await SetPositionAsync(_erasures, before.Erasure, after.Erasure).ConfigureAwait(false);
+        await SetTimeAsync(_erasures, before.ListedErasure, after.ListedErasure).ConfigureAwait(false);
         await SetPositionAsync(_tenant, before.Tenant, after.Tenant).ConfigureAwait(false);
         await SetPositionAsync(_parked, before.Parked, after.Parked).ConfigureAwait(false);
         await SetTimeAsync(_parked, before.UndecidedThrough, after.UndecidedThrough).ConfigureAwait(false);

@@ -89,7 +89,10 @@ internal static class TableMachine
 
         // No stream has the events of a deleted topic, so no row needs them.
         next = next.Position < facts.FirstOffset - 1 ? next with { Position = facts.FirstOffset - 1, PublishedAtUnixMs = null } : next;
-        var areRowsWrong = facts.Rewound is not null || stored.IsEmptied;
+
+        // The stream's events are behind the position, so only a check finds that it lacks its row.
+        next = facts.IsErasureUndone ? next with { Erasure = 0, ListedErasure = null } : next;
+        var areRowsWrong = facts.Rewound is not null || stored.IsEmptied || facts.IsErasureUndone;
         return areRowsWrong || facts.HasOthersRows
             ? next with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: areRowsWrong || stored.Check?.IsUrgent == true) }
             : next;

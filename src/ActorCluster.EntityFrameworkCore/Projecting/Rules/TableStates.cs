@@ -25,7 +25,11 @@ internal readonly record struct LockFacts(bool IsOwner, bool IsAuthorAlive, Time
 /// <param name="FirstOffset">The topic's first offset.</param>
 /// <param name="HasOthersRows">Whether another build has written rows.</param>
 /// <param name="Rewound">The progress at a position from before a restore; null unless the topic has gone back.</param>
-internal sealed record TakeoverFacts(TopicEnd End, long FirstOffset, bool HasOthersRows, ProjectionProgress? Rewound);
+internal sealed record TakeoverFacts(TopicEnd End, long FirstOffset, bool HasOthersRows, ProjectionProgress? Rewound)
+{
+    /// <summary>Whether the log lacks an erasure that the rows have followed.</summary>
+    public bool IsErasureUndone { get; init; }
+}
 
 /// <summary>An owner's work beside new events.</summary>
 internal enum TableStep
