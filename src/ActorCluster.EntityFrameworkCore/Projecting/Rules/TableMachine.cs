@@ -90,7 +90,8 @@ internal static class TableMachine
         // No stream has the events of a deleted topic, so no row needs them.
         next = next.Position < facts.FirstOffset - 1 ? next with { Position = facts.FirstOffset - 1, PublishedAtUnixMs = null } : next;
 
-        // The stream's events are behind the position, so only a check finds that it lacks its row.
+        // A stream whose erasure is undone has its events behind the position, so only a check finds that its row is missing.
+        // The table then follows all erasures again, because the log no longer has the one at which it stood.
         next = facts.IsErasureUndone ? next with { Erasure = 0, ListedErasure = null } : next;
         var areRowsWrong = facts.Rewound is not null || stored.IsEmptied || facts.IsErasureUndone;
         return areRowsWrong || facts.HasOthersRows
