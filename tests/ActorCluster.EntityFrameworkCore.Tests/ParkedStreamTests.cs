@@ -112,13 +112,17 @@ public sealed class ParkedStreamTests(SharedNode node) : DatabaseTest(node)
         var members = await CreateAsync(this, Cluster, Topic);
         using var scope = members.Enter();
         var app = await members.StartAsync<Old>();
+
+        // A column that is missing from the start stops the takeover, before any write and before the markers exist.
+        await members.AppendAsync("first", new Joined("first"));
+        await app.WaitAsync();
         await app.ExecuteAsync("""ALTER TABLE "Members" RENAME COLUMN "Balance" TO "Other" """);
         await members.JoinAsync(2);
         await Log.WaitForAsync("has failed and will retry");
         Assert.Equal(0, (await app.MarkerAsync("#parked")).Position);
 
         await app.ExecuteAsync("""ALTER TABLE "Members" RENAME COLUMN "Other" TO "Balance" """);
-        Assert.Equal(["0 0 0", "1 1 0"], await app.RowsAsync());
+        Assert.Equal(["0 0 0", "1 1 0", "first first 0"], await app.RowsAsync());
     }
 
     [Fact]
