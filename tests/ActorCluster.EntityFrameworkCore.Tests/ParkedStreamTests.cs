@@ -113,7 +113,7 @@ public sealed class ParkedStreamTests(SharedNode node) : DatabaseTest(node)
         using var scope = members.Enter();
         var app = await members.StartAsync<Old>();
 
-        // A column that is missing from the start stops the takeover, before any write and before the markers exist.
+        // The start checks the columns too, and can log its failure before the table has its markers. So the table runs first.
         await members.AppendAsync("first", new Joined("first"));
         await app.WaitAsync();
         await app.ExecuteAsync("""ALTER TABLE "Members" RENAME COLUMN "Balance" TO "Other" """);
