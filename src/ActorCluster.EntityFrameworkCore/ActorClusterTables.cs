@@ -97,8 +97,8 @@ public static class ActorClusterTables
     }
 
     /// <summary>
-    /// Accepts that an aggregate's rows return each <see cref="DateTimeOffset"/> in UTC, and so perhaps on another day. Without it, a time
-    /// with an offset parks its stream. It needs no migration.
+    /// Accepts that an aggregate's rows return each <see cref="DateTimeOffset"/> in UTC, and so perhaps on another day. Each such member
+    /// then has one column instead of two.
     /// </summary>
     /// <param name="table">The result of <c>AggregateTable</c>.</param>
     /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
@@ -106,7 +106,7 @@ public static class ActorClusterTables
         where TAggregate : class
     {
         RequireAggregate(table, nameof(StoreTimesInUtc));
-        return table.HasAnnotation(TimeOffsets.Annotation, true);
+        return table.HasAnnotation(TimeColumns.UtcAnnotation, true);
     }
 
     /// <summary>

@@ -9,8 +9,6 @@ namespace ActorCluster.Tests.EntityFrameworkCore;
 /// <summary>Rows say what their events say, also after a rebuild, or the table refuses them.</summary>
 public sealed class EqualRowsTests(SharedNode node) : DatabaseTest(node)
 {
-    private static readonly DateTimeOffset s_pastMidnight = new(2030, 3, 1, 0, 30, 0, TimeSpan.FromHours(2));
-
     private string Space => Topic[..20];
 
     [Theory]
@@ -48,49 +46,11 @@ public sealed class EqualRowsTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_time_with_an_offset_parks_its_stream_until_the_table_accepts_UTC()
-    {
-        await Cluster.Spaces.CreateAsync(Space);
-        using var scope = SpaceScope.Enter(Space);
-        var app = await StartVisitsAsync(acceptsUtc: false);
-        await BookAsync("utc", "ann", s_pastMidnight.ToUniversalTime());
-        await app.Get<DbProjections<ModelDb>>().WaitAsync<Visit>();
-        await StopAllAsync();
-
-        app = await StartVisitsAsync(acceptsUtc: false);
-        await BookAsync("athens", "bob", s_pastMidnight);
-        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => app.Get<DbProjections<ModelDb>>().WaitAsync<Visit>());
-        Assert.Contains("model.AggregateTable<Visit>().StoreTimesInUtc()", refusal.Message);
-        await StopAllAsync();
-
-        app = await StartVisitsAsync(acceptsUtc: true);
-        await using var db = app.NewContext<ModelDb>();
-        await Eventually.HoldsAsync("both visits have rows", async () => await db.Set<Visit>().CountAsync() == 2);
-    }
-
-    [Fact]
-    public async Task A_table_that_has_stored_offsets_as_UTC_goes_on_filling()
-    {
-        // With the declaration, a table writes what release 0.11 has written.
-        await Cluster.Spaces.CreateAsync(Space);
-        using var scope = SpaceScope.Enter(Space);
-        await BookAsync("a", "ann", s_pastMidnight);
-        await (await StartVisitsAsync(acceptsUtc: true)).Get<DbProjections<ModelDb>>().WaitAsync<Visit>();
-        await StopAllAsync();
-
-        var app = await StartVisitsAsync(acceptsUtc: false);
-        await BookAsync("b", "bob", s_pastMidnight);
-        await app.Get<DbProjections<ModelDb>>().WaitAsync<Visit>();
-        await using var db = app.NewContext<ModelDb>();
-        Assert.Equal(2, await db.Set<Visit>().CountAsync());
-    }
-
-    [Fact]
     public async Task A_member_that_cannot_be_null_compares_with_a_plain_equality()
     {
         await Cluster.Spaces.CreateAsync(Space);
         using var scope = SpaceScope.Enter(Space);
-        var app = await StartVisitsAsync(acceptsUtc: false);
+        var app = await StartAsync(model => model.AggregateTable<Visit>(), services => services.AddAggregateTables<ModelDb>(Space));
         await BookAsync("a", "ann", DateTimeOffset.UnixEpoch, host: "bob");
         await BookAsync("b", "bob", DateTimeOffset.UnixEpoch);
         await app.Get<DbProjections<ModelDb>>().WaitAsync<Visit>();
@@ -107,10 +67,6 @@ public sealed class EqualRowsTests(SharedNode node) : DatabaseTest(node)
 
     private Task BookAsync(string key, string guest, DateTimeOffset at, string? host = null) =>
         Cluster.AppendUncheckedAsync("visits", key, null, [new Booked(guest, host, at)]);
-
-    private Task<Instance> StartVisitsAsync(bool acceptsUtc) => StartAsync(
-        model => _ = acceptsUtc ? model.AggregateTable<Visit>().StoreTimesInUtc() : model.AggregateTable<Visit>(),
-        services => services.AddAggregateTables<ModelDb>(Space));
 
     private Task<Instance> StartAsync(Action<ModelBuilder> model, Action<IServiceCollection> add) =>
         StartAsync<ModelDb>(services => add(services.ConfigureDbContext<ModelDb>(db => ModelDb.Use(db, model), ServiceLifetime.Singleton)));

@@ -5,10 +5,11 @@ namespace ActorCluster.EntityFrameworkCore.Tables;
 /// <summary>Recognizes the providers for which the package has its own statements or types. It references none of them.</summary>
 internal static class Providers
 {
+    public const string Sqlite = "Microsoft.EntityFrameworkCore.Sqlite";
     public const string Postgres = "Npgsql.EntityFrameworkCore.PostgreSQL";
     public const string SqlServer = "Microsoft.EntityFrameworkCore.SqlServer";
 
-    public static bool IsSqlite(DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
+    public static bool IsSqlite(DbContext db) => db.Database.ProviderName == Sqlite;
 
     public static bool IsPostgres(DbContext db) => db.Database.ProviderName == Postgres;
 

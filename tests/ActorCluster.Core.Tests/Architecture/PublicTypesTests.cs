@@ -12,7 +12,7 @@ public sealed partial class PublicTypesTests
     private static readonly Dictionary<string, string> NeededBy = new()
     {
         ["BytesConverter EmbeddedJsonConverter TopicStartConverter"] = "the code that System.Text.Json generates in an application",
-        ["InboxRow OutboxRow OutboxIdentityRow ProjectionRow IdColumn JsonColumn"] = "EF Core's compiled models and proxies",
+        ["InboxRow OutboxRow OutboxIdentityRow ProjectionRow IdColumn JsonColumn TimeColumn"] = "EF Core's compiled models and proxies",
     };
 
     [Fact]

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 
@@ -119,6 +120,11 @@ internal sealed class AggregateRows<T>(DbContext db)
             entry.Property(AggregateModel.KeyHash).CurrentValue = row.Hash;
             entry.Property(AggregateModel.Version).CurrentValue = row.Version;
             entry.Property(AggregateModel.Offset).CurrentValue = row.Offset;
+            foreach (var (instant, read) in TimeColumns.ReadersOf(entry.Metadata))
+            {
+                entry.Property(instant).CurrentValue = read(row.State);
+            }
+
             db.Add(row.State!);
         }
 

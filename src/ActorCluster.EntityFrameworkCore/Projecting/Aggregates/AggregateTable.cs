@@ -133,8 +133,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, F
         }
 
         var parked = ParkedSet.Of(progress.Parked > 0 ? await ReadParkedAsync(cancellation) : [], progress.UndecidedThrough);
-        var refusesOffsets = await TimeOffsets.SettleAsync<T>(Database, cancellation);
-        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db, refusesOffsets)));
+        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db)));
         return new AggregateRun<T>(this, new(this, writer, progress, parked));
     }
 

@@ -3,6 +3,7 @@ using System.Collections;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Aggregates;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -108,6 +109,7 @@ internal static class RowColumns
             AggregateModel.KeyHash => row => row.Hash,
             AggregateModel.Version => row => row.Version,
             AggregateModel.Offset => row => row.Offset,
+            _ when TimeColumns.ReadersOf(entity).GetValueOrDefault(property.Name) is { } time => row => time(row.State),
             _ when property.IsShadowProperty() => null,
             _ => MemberOf(row => row.State, property),
         };

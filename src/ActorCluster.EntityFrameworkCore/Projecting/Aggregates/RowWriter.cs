@@ -5,18 +5,17 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Writes the rows of some streams, in the caller's transaction.</summary>
-internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql, bool refusesOffsets)
+internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
     where T : class
 {
     private const string Savepoint = "actorcluster_rows";
 
-    private readonly StateGuard _guard = new(entity, refusesOffsets);
+    private readonly StateGuard _guard = new(entity);
 
     /// <summary>Whether the rows pass through <c>SaveChanges</c>, and so through the application's code.</summary>
     public bool UsesSaveChanges => sql is null;
 
-    public static RowWriter<T> For(DbContext db, bool refusesOffsets) =>
-        new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()), refusesOffsets);
+    public static RowWriter<T> For(DbContext db) => new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()));
 
     /// <summary>Writes all rows, or throws.</summary>
     public async Task WriteAsync(DbContext db, List<StreamRow> rows, CancellationToken cancellation)

@@ -6,12 +6,12 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Refuses a state that a query would not return as it is.</summary>
-internal sealed class StateGuard(IEntityType root, bool refusesOffsets)
+internal sealed class StateGuard(IEntityType root)
 {
     private readonly Dictionary<Type, Shape> _shapes = root.GetDerivedTypesInclusive().ToDictionary(type => type.ClrType, ShapeOf);
 
     private readonly Dictionary<IReadOnlyTypeBase, MemberGuard> _members =
-        AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type, refusesOffsets));
+        AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type));
 
     /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
     public void Require(object state)

@@ -53,10 +53,9 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
 
         var usesSaveChanges = await table.Database.UseAsync(async db =>
         {
-            var refusesOffsets = await TimeOffsets.AreRefusedAsync<T>(db, run.Cancellation);
-            _guard = new(db.TypeOf<T>(), refusesOffsets);
+            _guard = new(db.TypeOf<T>());
             await _comparison.SkipUnmigratedAsync(db, run.Cancellation);
-            return RowWriter<T>.For(db, refusesOffsets).UsesSaveChanges;
+            return RowWriter<T>.For(db).UsesSaveChanges;
         });
         await _streams.RunAsync(CompareAsync);
 
@@ -82,7 +81,7 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
     /// <summary>A local file belongs to its running instance, so only the states can be checked.</summary>
     private async Task CheckStatesAsync()
     {
-        table.Database.Validate(db => _guard = new(db.TypeOf<T>(), TimeOffsets.AreRefusedInNewTable(db.TypeOf<T>())));
+        table.Database.Validate(db => _guard = new(db.TypeOf<T>()));
         await _streams.RunAsync(loaded =>
         {
             RowsOf(loaded).FindAll(row => row.State is not null).ForEach(RequireStorable);

@@ -6,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
 /// <summary>Chooses types in which a database keeps and compares values as .NET does, unless the application has chosen.</summary>
-internal sealed class ColumnTypes(string provider)
+/// <param name="provider">The name of the database's provider.</param>
+/// <param name="storesTimesInUtc">Whether the application has given up the offsets.</param>
+internal sealed class ColumnTypes(string provider, bool storesTimesInUtc)
 {
     /// <summary>SQL Server's default ignores case, so two streams could claim one row.</summary>
     private const string BinaryCollation = "Latin1_General_100_BIN2";
@@ -86,8 +88,19 @@ internal sealed class ColumnTypes(string provider)
         }
     }
 
-    /// <summary>SQLite cannot compare durations, and SQL Server's <c>time</c> ends at 24 hours.</summary>
-    private ValueConverter? ConverterOf(Type type) => StoredFields.Plain(type) == typeof(TimeSpan) && provider != Providers.Postgres
-        ? new TimeSpanToTicksConverter()
-        : ColumnConverters.ForTime(type) ?? IdColumns.ConverterOf(type);
+    private ValueConverter? ConverterOf(Type type)
+    {
+        // SQLite cannot compare durations, and SQL Server's time ends at 24 hours.
+        if (StoredFields.Plain(type) == typeof(TimeSpan) && provider != Providers.Postgres)
+        {
+            return new TimeSpanToTicksConverter();
+        }
+
+        if (StoredFields.Plain(type) == typeof(DateTimeOffset) && !storesTimesInUtc)
+        {
+            return TimeColumns.ConverterFor(provider);
+        }
+
+        return ColumnConverters.ForTime(type) ?? IdColumns.ConverterOf(type);
+    }
 }

@@ -14,13 +14,10 @@ internal sealed class MemberGuard
 {
     private readonly List<(PropertyInfo Shown, FieldInfo Field)> _getters = [];
     private readonly List<(IReadOnlyProperty Column, WrappedId Id, bool HasOwnGetter)> _ids = [];
-    private readonly List<IReadOnlyProperty> _times;
 
     /// <param name="type">An entity or a complex type of an aggregate's table.</param>
-    /// <param name="refusesOffsets">See <see cref="TimeOffsets"/>.</param>
-    public MemberGuard(IReadOnlyTypeBase type, bool refusesOffsets)
+    public MemberGuard(IReadOnlyTypeBase type)
     {
-        _times = [.. type.GetProperties().Where(each => refusesOffsets && each.FieldInfo is not null && TimeOffsets.AreLostIn(each))];
         foreach (var member in type.GetMembers().Where(each => each.FieldInfo is not null))
         {
             if ((member.PropertyInfo ?? BackingLists.PropertyOf(member)) is { } shown && HasOwnGetter(shown))
@@ -42,11 +39,6 @@ internal sealed class MemberGuard
         foreach (var (shown, field) in _getters)
         {
             RequireSame(shown, field, owner);
-        }
-
-        foreach (var column in _times)
-        {
-            TimeOffsets.Refuse(column, owner);
         }
 
         foreach (var (column, id, hasOwnGetter) in _ids)

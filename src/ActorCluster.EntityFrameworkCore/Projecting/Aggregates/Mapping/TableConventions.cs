@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -57,7 +58,8 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
 
         foreach (var type in table.GetDerivedTypesInclusive().ToList())
         {
-            new ColumnTypes(provider.Name).Complete(type, allowsNull: true);
+            new ColumnTypes(provider.Name, table[TimeColumns.UtcAnnotation] is true).Complete(type, allowsNull: true);
+            TimeColumns.AddInstantsTo((IMutableEntityType)type);
             foreach (var key in type.GetDeclaredForeignKeys().Where(each => !each.IsBaseLinking()).ToList())
             {
                 key.Builder.OnDelete(DeleteBehavior.Restrict, fromDataAnnotation: true);
@@ -65,6 +67,10 @@ internal sealed class TableConventions(IDatabaseProvider provider) : IConvention
         }
 
         columns.Cast<IMutableProperty>().ToList().ForEach(ColumnConverters.SuitDeclaredType);
+        if (AggregateModel.PartsOf(table).Any(TimeColumns.AreIn))
+        {
+            TimeUses.RewriteFiltersOf((IMutableEntityType)table);
+        }
     }
 
     private sealed class Step(Action<IConventionEntityType> run) : IModelFinalizingConvention

@@ -27,7 +27,9 @@ internal sealed class TableServices : IDbContextOptionsExtension
     {
         new EntityFrameworkRelationalServicesBuilder(services)
             .TryAdd<IConventionSetPlugin, TableConventions>()
-            .TryAdd<IMemberTranslatorPlugin, IdColumns>();
+            .TryAdd<IMemberTranslatorPlugin, IdColumns>()
+            .TryAdd<IMemberTranslatorPlugin, TimeTranslator>()
+            .TryAdd<IMethodCallTranslatorPlugin, TimeTranslator>();
 
         // The provider registers EF Core's own factory, and may do that after this call.
         var defaults = new ServiceCollection();

@@ -38,6 +38,11 @@ internal sealed class QueryGuard : IQueryExpressionInterceptor
             .ToLookup(type => type.ClrType);
         OwnOperators.Refuse(types, nodes);
         ProviderFaults.Refuse(types, nodes, db.Database.ProviderName == Providers.Postgres);
+        if (nodes.Exists(node => types[node.Type].Any(TimeColumns.AreIn)))
+        {
+            query = new TimeUses(db.Model).Visit(query);
+        }
+
         return new PlainEquality(db.Model).Visit(query);
     }
 
