@@ -9,17 +9,23 @@ namespace ActorCluster.Shared;
 /// another node. If there are shared data on the disk it starts a moment after the node, which has better things to do at its start. A node
 /// that has none pays for nothing else.
 /// </summary>
-internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedActor, IWithTimers
+internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedActor, IWithTimers, IWithUnboundedStash
 {
     public const string Name = "shared";
     public const string Path = $"/user/{Name}";
 
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MembersPollInterval = TimeSpan.FromMilliseconds(50);
 
     private IActorRef? _actor;
     private bool _isRegistered;
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    /// <summary>A lone node must refuse a missing copy. Only its log tells that it is alone, and a new file hides the loss.</summary>
+    private bool AwaitsMembers => _actor is null && parts is { KnowsMembers: false, HasOtherMembers: false, IsMissing: true };
 
     /// <summary>The gate of the member at an address.</summary>
     public static string PathAt(ActorSystem system, HostPort remoting)
@@ -54,13 +60,35 @@ internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedAct
         {
             heap.Add(HeapKind.SharedData, grown.Bytes);
         }
+        else if (message is PollMembers)
+        {
+            Stash.UnstashAll();
+        }
         else if (message is not SharedProbe)
         {
-            (_actor ?? Start()).Forward(message);
+            ForwardOrHold(message);
         }
         else if (!parts.HasFailed && SharedStore.IsUsedBy(Context.System))
         {
             Sender.Tell(new SharedCopy(File.Exists(parts.File), parts.Counts));
+        }
+    }
+
+    private void ForwardOrHold(object message)
+    {
+        if (Stash.NonEmpty)
+        {
+            // A message must not overtake the held ones.
+            Stash.Stash();
+        }
+        else if (AwaitsMembers)
+        {
+            Stash.Stash();
+            Timers.StartSingleTimer(nameof(PollMembers), new PollMembers(), MembersPollInterval);
+        }
+        else
+        {
+            (_actor ?? Start()).Forward(message);
         }
     }
 
@@ -75,4 +103,6 @@ internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedAct
         Context.System.EventStream.Subscribe(Self, typeof(SharedStore.Grown));
         return _actor = Context.ActorOf(SharedActor.Props(parts), "data");
     }
+
+    private sealed record PollMembers : INoSerializationVerificationNeeded;
 }

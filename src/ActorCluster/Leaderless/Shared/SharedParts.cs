@@ -41,10 +41,10 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
 
     public string DamagedFile => $"{File}.damaged";
 
-    /// <summary>Where this node keeps its copy.</summary>
     /// <inheritdoc cref="Replication.Persistence.LostWrites.Admit"/>
     public Func<string, bool> AdmitLoss { get; set; } = _ => true;
 
+    /// <summary>Where this node keeps its copy.</summary>
     public string File => DataDirectory.SharedFile(Settings);
 
     /// <summary>All members, with their addresses; before the log is read, those that the settings name.</summary>
