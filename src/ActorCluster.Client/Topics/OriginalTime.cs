@@ -12,9 +12,10 @@ internal static class OriginalTime
     public static string TextOf(DateTimeOffset time) => time.UtcDateTime.ToString(Format, CultureInfo.InvariantCulture);
 
     /// <summary>Null if the event was not imported.</summary>
-    public static DateTimeOffset? In(IReadOnlyDictionary<string, string> headers) =>
-        headers.TryGetValue(Header, out var text)
-        && DateTimeOffset.TryParseExact(text, Format, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+    public static DateTimeOffset? In(IReadOnlyDictionary<string, string> headers) => Parse(headers.GetValueOrDefault(Header));
+
+    public static DateTimeOffset? Parse(string? text) =>
+        DateTimeOffset.TryParseExact(text, Format, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time
             : null;
 }

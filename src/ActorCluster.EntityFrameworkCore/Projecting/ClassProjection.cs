@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Checks;
+using ActorCluster.Client.Topics;
 using ActorCluster.EntityFrameworkCore.Projecting.Rules;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
@@ -174,37 +175,20 @@ internal sealed class ClassProjection(ProjectionSite site, ProjectionCode code, 
     public override Task StartRebuildAsync(long from, CancellationToken cancellation) =>
         Rebuild.RunAsync(from, RebuildExtent.Rows, seen: null, cancellation);
 
-    /// <summary>Applies a batch in one transaction, if the rows of all these parts are as they were.</summary>
-    public Task<bool> ApplyAsync(
+    /// <inheritdoc cref="CommitAsync"/>
+    /// <exception cref="ActorClusterException">An import has brought back an event that the rows may have counted.</exception>
+    public async Task<bool> ApplyAsync(
         List<(ClassProjection Part, ProjectionProgress Progress)> before, List<(ClassProjection Part, Event Event)> batch,
-        CancellationToken cancellation) => Database.UseAsync((db, services) =>
+        CancellationToken cancellation)
     {
-        var calls = before.ToDictionary(each => each.Part, each => each.Part.Bind(db, services));
-        var (part, last) = batch[^1];
-        var written = part.Taken(db, before.Find(each => each.Part == part).Progress.Owner).Where(row => row.Position == last.Offset);
-        var subject = part.Describe([.. batch.Where(each => each.Part == part).Select(each => each.Event)]);
-        return InTransactionAsync(db, subject, FenceAsync, ApplyAllAsync, written, cancellation);
-
-        async Task<bool> FenceAsync()
+        var imports = batch.DistinctBy(each => (each.Part, ReturnedEvents.LostThrough(each.Event.Headers)));
+        foreach (var (part, first) in imports)
         {
-            var isMoved = Shared is null || await Shared.LockAsync(db, cancellation);
-            foreach (var (each, progress) in before)
-            {
-                var after = batch.FindLast(applied => applied.Part == each).Event is { } newest ? progress.After(newest) : progress;
-                isMoved = isMoved && await each.MoveAsync(db, progress, after, cancellation);
-            }
-
-            return isMoved;
+            await part.RequireUncountedAsync(first, cancellation);
         }
 
-        async Task ApplyAllAsync()
-        {
-            foreach (var (each, received) in batch)
-            {
-                await each.ApplyOneAsync(db, calls[each], received, cancellation);
-            }
-        }
-    });
+        return await CommitAsync(before, batch, cancellation);
+    }
 
     /// <summary>Runs a change if the fence updates the projection's row, which <paramref name="written"/> then finds.</summary>
     public Task<bool> InTransactionAsync(
@@ -254,6 +238,54 @@ internal sealed class ClassProjection(ProjectionSite site, ProjectionCode code, 
     }
 
     private static bool IsOfOthers(CodeVerdict verdict) => verdict is CodeVerdict.LeaveToHigher or CodeVerdict.AwaitVersions;
+
+    /// <summary>Applies a batch in one transaction, if the rows of all these parts are as they were.</summary>
+    private Task<bool> CommitAsync(
+        List<(ClassProjection Part, ProjectionProgress Progress)> before, List<(ClassProjection Part, Event Event)> batch,
+        CancellationToken cancellation) => Database.UseAsync((db, services) =>
+    {
+        var calls = before.ToDictionary(each => each.Part, each => each.Part.Bind(db, services));
+        var (part, last) = batch[^1];
+        var written = part.Taken(db, before.Find(each => each.Part == part).Progress.Owner).Where(row => row.Position == last.Offset);
+        var subject = part.Describe([.. batch.Where(each => each.Part == part).Select(each => each.Event)]);
+        return InTransactionAsync(db, subject, FenceAsync, ApplyAllAsync, written, cancellation);
+
+        async Task<bool> FenceAsync()
+        {
+            var isMoved = Shared is null || await Shared.LockAsync(db, cancellation);
+            foreach (var (each, progress) in before)
+            {
+                var after = batch.FindLast(applied => applied.Part == each).Event is { } newest ? progress.After(newest) : progress;
+                isMoved = isMoved && await each.MoveAsync(db, progress, after, cancellation);
+            }
+
+            return isMoved;
+        }
+
+        async Task ApplyAllAsync()
+        {
+            foreach (var (each, received) in batch)
+            {
+                await each.ApplyOneAsync(db, calls[each], received, cancellation);
+            }
+        }
+    });
+
+    private async Task RequireUncountedAsync(Event received, CancellationToken cancellation)
+    {
+        var lostThrough = ReturnedEvents.LostThrough(received.Headers);
+        if (lostThrough == 0)
+        {
+            return;
+        }
+
+        var first = await Source.FirstOffsetAsync(cancellation);
+        if (ReturnedEvents.MayBeCounted(lostThrough, first - 1, await Marks.ReadStartAsync(cancellation)))
+        {
+            var remedy = $"rebuild the projection from offset {first}";
+            throw new ActorClusterException(ErrorCodes.Conflict, ReturnedEvents.Describe(Topic, received.Offset, remedy));
+        }
+    }
 
     private CodeVerdict Judge(ProjectionProgress rows) => code.Judge(rows, Instance, IsDevelopment);
 

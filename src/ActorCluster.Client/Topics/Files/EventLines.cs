@@ -93,6 +93,9 @@ internal static partial class EventLines
     private static Dictionary<string, string> WithOriginalTime(IReadOnlyDictionary<string, string>? given, JsonElement json)
     {
         var headers = given?.ToDictionary() ?? [];
+
+        // Its offset is one of the topic that the line comes from.
+        headers.Remove(ReturnedEvents.Header);
         var isInHeader = headers.Remove(OriginalTime.Header, out var header);
         if ((header ?? EventEnvelope.TextAt(json, "at")) is not { } text)
         {

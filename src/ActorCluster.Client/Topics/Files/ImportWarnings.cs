@@ -61,5 +61,5 @@ internal sealed class ImportWarnings(ClusterCalls calls, string topic)
 
     private string OfKeptRows(string reader, string remedy) =>
         $"{reader} keeps its rows of events that were deleted or removed from topic '{topic}'. "
-        + $"If the import has brought those back, they count twice until you {remedy}";
+        + $"If the import has brought those back, it stops until you {remedy}";
 }

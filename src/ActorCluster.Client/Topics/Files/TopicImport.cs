@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Security.Cryptography;
 using ActorCluster.Client.Wire;
 using Google.Protobuf;
@@ -24,6 +25,8 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     private long _read;
     private int _batchBytes;
     private long? _firstWrappedLine;
+    private long _lostThrough;
+    private DateTimeOffset? _oldestKept;
 
     private long Digest => BinaryPrimitives.ReadInt64LittleEndian(_hash.GetCurrentHash());
 
@@ -46,6 +49,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
             {
                 _id = Digest;
                 before = await CallAsync(new(), cancellation).ConfigureAwait(false);
+                await FindLossAsync(before.FirstOffset, cancellation).ConfigureAwait(false);
             }
 
             if (_read == before.Events && _read > 0)
@@ -78,9 +82,26 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     private void AddToHash(P.ImportedEvent each) =>
         _hash.AppendData(new P.ImportedEvent { Event = each.Event, Version = each.Version }.ToByteArray());
 
+    private async Task FindLossAsync(long firstOffset, CancellationToken cancellation)
+    {
+        if (firstOffset > 1)
+        {
+            var kept = new TopicsClient(calls).ReadAsync(topic, TopicStart.First, cancellationToken: cancellation);
+            _lostThrough = firstOffset - 1;
+            _oldestKept = (await kept.FirstOrDefaultAsync(cancellation).ConfigureAwait(false))?.At;
+        }
+    }
+
     private void AddToBatch(P.ImportedEvent each)
     {
-        if (!each.Event.Headers.Any(header => header.Name == OriginalTime.Header))
+        var original = OriginalTime.Parse(each.Event.Headers.FirstOrDefault(header => header.Name == OriginalTime.Header)?.Value);
+        if (_lostThrough > 0 && ReturnedEvents.MayInclude(original, _oldestKept))
+        {
+            var offset = _lostThrough.ToString(CultureInfo.InvariantCulture);
+            each.Event.Headers.Add(new P.Header { Name = ReturnedEvents.Header, Value = offset });
+        }
+
+        if (original is null)
         {
             each.Event.Headers.Add(new P.Header { Name = OriginalTime.Header, Value = OriginalTime.TextOf(calls.Time.GetUtcNow()) });
         }
@@ -104,7 +125,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.TooLarge)
         {
             throw new ActorClusterException(
-                refusal.Code, $"line {_batch[0].Line}: {refusal.Message} (this includes the header that the import adds for the time)");
+                refusal.Code, $"line {_batch[0].Line}: {refusal.Message} (this includes the headers that the import adds)");
         }
 
         _batch.Clear();
@@ -116,7 +137,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     {
         var after = await CallAsync(new(), cancellation).ConfigureAwait(false);
         var warnings = await new ImportWarnings(calls, topic)
-            .FindAsync(_pendingFor, hadLostEvents: before.FirstOffset > 1, cancellation).ConfigureAwait(false);
+            .FindAsync(_pendingFor, hadLostEvents: _lostThrough > 0, cancellation).ConfigureAwait(false);
         warnings.AddRange(_ofEarlierRun);
         if (_firstWrappedLine is { } line)
         {

@@ -4,6 +4,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Search;
 using OriginalTime = ActorCluster.Client.Topics.OriginalTime;
+using ReturnedEvents = ActorCluster.Client.Topics.ReturnedEvents;
 
 namespace ActorCluster.Events;
 
@@ -36,7 +37,8 @@ internal static class EventJson
         var original = OriginalTime.In(each.Headers);
         if (original is not null)
         {
-            each = each with { Headers = each.Headers.Where(header => header.Key != OriginalTime.Header).ToDictionary() };
+            var given = each.Headers.Where(header => header.Key is not (OriginalTime.Header or ReturnedEvents.Header));
+            each = each with { Headers = given.ToDictionary() };
         }
 
         writer.WriteStartObject();

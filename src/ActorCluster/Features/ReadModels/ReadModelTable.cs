@@ -82,6 +82,12 @@ internal sealed class ReadModelTable(ModelDatabase database, IReadModel model, M
             skipped.AddRange(passed.Select(change => Skip(change, "an operator has skipped it")));
             skipped.AddRange(projected.Skipped.Select(each => Skip(each.Change, each.Reason)));
             var next = Record with { At = after };
+            if (batch.BuiltAfter > 0)
+            {
+                next = next with { BuiltAfter = batch.BuiltAfter };
+                next.WriteStart(database);
+            }
+
             if (skipped.Count > 0)
             {
                 next = next with { Skipped = skipped[^1] with { Count = Record.Skipped.Count + skipped.Sum(each => each.Count) } };

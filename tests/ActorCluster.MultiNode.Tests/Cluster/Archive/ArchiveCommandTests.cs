@@ -76,7 +76,8 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
         Assert.DoesNotContain("group 'billing'", import.Error);
         Assert.Contains("RebuildAsync(\"revenue\", from: 4)", import.Error);
         Assert.Contains("readmodel rebuild sums --force --space shop", import.Error);
-        await Eventually.HoldsAsync("the read model counts the events twice", () => CountsAsync(6));
+        await Eventually.HoldsAsync("the read model stops", async () =>
+            (await live.Nodes[0].RunAsync("readmodel", "list", "--space", "shop")).ToString().Contains("may have counted it already"));
         await live.Nodes[0].RunAsync("readmodel", "rebuild", "sums", "--force", "--space", "shop");
         await Eventually.HoldsAsync("the read model counts each event once", () => CountsAsync(3));
 

@@ -39,6 +39,9 @@ internal sealed record ChangeBatch(IReadOnlyList<Change> Changes, Checkpoint Aft
     /// <summary>What the source had lost before these changes.</summary>
     public SkippedEvents? Missed { get; init; }
 
+    /// <summary>In the first batch of a topic: the last offset that was removed before the tables were made.</summary>
+    public long BuiltAfter { get; init; }
+
     /// <summary>How many keys or sagas must follow before the position can move.</summary>
     public int Left { get; init; }
 

@@ -113,6 +113,7 @@ internal abstract class ModelDatabase : IDisposable
         Execute("DELETE FROM _tables WHERE model = $0", model);
         Execute("DELETE FROM _projections WHERE name = $0", model);
         Execute("DELETE FROM _skipped WHERE name = $0", model);
+        Execute("DELETE FROM _controls WHERE name = $0", model + ModelRecord.StartSuffix);
     }
 
     /// <summary>

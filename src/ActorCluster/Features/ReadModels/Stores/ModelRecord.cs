@@ -14,11 +14,14 @@ namespace ActorCluster.ReadModels.Stores;
 /// <param name="Cluster">The cluster that has made them; 0 in a node's own file.</param>
 internal sealed record ModelRecord(string Name, Declaration Declaration, long Build, ModelSource Source, Checkpoint At, long Cluster)
 {
-    public const string Select = """
+    /// <summary>Names the row of <c>_controls</c> whose <c>build</c> holds <see cref="BuiltAfter"/>. Release 0.12 knows no such column.</summary>
+    public const string StartSuffix = "#start";
+
+    public const string Select = $"""
         SELECT p.name, p.declaration, p.definition, p.build, p.source, p.topic, p.position, p.mark, p.cluster,
-          s.events, s.last_offset, s.last_reason, c.paused, t.name
+          s.events, s.last_offset, s.last_reason, c.paused, t.name, b.build
         FROM _projections p LEFT JOIN _skipped s ON s.name = p.name LEFT JOIN _controls c ON c.name = p.name
-          LEFT JOIN _tables t ON t.model = p.name
+          LEFT JOIN _tables t ON t.model = p.name LEFT JOIN _controls b ON b.name = p.name || '{StartSuffix}'
         """;
 
     public static readonly string[] OwnTables = ["_projections", "_skipped", "_tables", "_controls"];
@@ -34,6 +37,9 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
 
     public string? LastSkipped =>
         Skipped.Reason is null || Source.Kind == SourceKind.Sagas ? Skipped.Reason : $"{Source.Unit} {Skipped.Last}: {Skipped.Reason}";
+
+    /// <summary>The tables have no event up to this offset, because the topic had lost those when they were made.</summary>
+    public long BuiltAfter { get; init; }
 
     public bool IsPaused { get; init; }
 
@@ -66,6 +72,7 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
         {
             Skipped = new SkippedEvents(Number(9), new Offset(Number(10)), (string?)row[11]),
             IsPaused = Number(12) != 0,
+            BuiltAfter = Number(14),
             Tables = [.. same.Select(each => each[13]).OfType<string>()],
         };
 
@@ -88,6 +95,11 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
         if (Skipped.Reason is not null)
         {
             WriteSkipped(database);
+        }
+
+        if (BuiltAfter > 0)
+        {
+            WriteStart(database);
         }
     }
 
@@ -127,6 +139,10 @@ internal sealed record ModelRecord(string Name, Declaration Declaration, long Bu
             throw new TablesMovedException();
         }
     }
+
+    public void WriteStart(ModelDatabase database) => database.Execute(
+        "INSERT INTO _controls (name, build) VALUES ($0, $1) ON CONFLICT (name) DO UPDATE SET build = excluded.build",
+        Name + StartSuffix, BuiltAfter);
 
     public void WriteSkipped(ModelDatabase database) => database.Execute(
         "INSERT INTO _skipped VALUES ($0, $1, $2, $3, $4) ON CONFLICT (name) DO "

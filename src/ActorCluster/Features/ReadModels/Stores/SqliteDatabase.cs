@@ -280,7 +280,8 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     {
         var before = AllTables().Count;
         const string All = "SELECT name FROM _projections UNION SELECT name FROM _controls UNION SELECT model FROM _tables";
-        foreach (var name in Names(All).Except(declared.Select(model => model.Name).Append(ChecksumMark.Name)))
+        var kept = declared.SelectMany(model => new[] { model.Name, model.Name + ModelRecord.StartSuffix }).Append(ChecksumMark.Name);
+        foreach (var name in Names(All).Except(kept))
         {
             Drop(name);
             Execute("DELETE FROM _controls WHERE name = $0", name);
