@@ -43,17 +43,51 @@ public sealed class ImportedAgainTests(SharedNode node) : DatabaseTest(node)
         await Cluster.Topics.PublishAsync(Topic, [Placed(3)]);
         var line = $$"""{"type": "placed", "data": {"id": "4", "customer": "ann", "total": 4}{{time}}}""";
 
-        await Cluster.Topics.ImportAsync(Topic, new MemoryStream(Encoding.UTF8.GetBytes(line)));
+        await ImportAsync(line);
 
         await app.Projections.WaitAsync("sales");
         Assert.Equal(4, await CountOrdersAsync(app));
     }
+
+    [Fact]
+    public async Task A_projection_stops_at_an_old_event_behind_new_ones_in_a_topic_with_retention()
+    {
+        await StartAfterTwoOrdersAsync();
+        await Cluster.Topics.UpdateAsync(Topic, new() { MaxEvents = 1 });
+        await Cluster.Topics.UpdateAsync(Topic, new() { MaxEvents = 100 });
+
+        await ImportAsync(LineOf(3, year: 2100), LineOf(1, year: 2020));
+
+        await Log.WaitForAsync($"offset 4 of topic '{Topic}' was imported");
+    }
+
+    [Fact]
+    public async Task A_projection_takes_later_lines_of_a_history_whose_first_events_are_removed()
+    {
+        await ImportAsync(LineOf(1, year: 2020), LineOf(2, year: 2021));
+        var app = await StartAsync(services => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic));
+        await app.Projections.WaitAsync("sales");
+        await Cluster.Topics.UpdateAsync(Topic, new() { MaxEvents = 1 });
+        await Cluster.Topics.UpdateAsync(Topic, new() { MaxEvents = 100 });
+
+        await ImportAsync(LineOf(1, year: 2020), LineOf(2, year: 2021), LineOf(3, year: 2021));
+        await ImportAsync(LineOf(4, year: 2022).Replace("{\"type\"", """{"headers": {"actorcluster-lost-through": "1"}, "type" """));
+
+        await app.Projections.WaitAsync("sales");
+        Assert.Equal(4, await CountOrdersAsync(app));
+    }
+
+    private static string LineOf(int number, int year) =>
+        $$"""{"type": "placed", "data": {"id": "{{number}}", "customer": "ann", "total": 1}, "at": "{{year}}-01-01T00:00:00Z"}""";
 
     private static async Task<int> CountOrdersAsync(Instance app)
     {
         await using var db = app.NewContext<ShopDb>();
         return await db.Sales.SumAsync(sales => sales.Orders);
     }
+
+    private Task<TopicImportResult> ImportAsync(params string[] lines) =>
+        Cluster.Topics.ImportAsync(Topic, new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
 
     private async Task<Instance> StartAfterTwoOrdersAsync()
     {

@@ -55,6 +55,8 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
         visit => visit.Calls.Max(call => call.At) == s_eight,
         visit => visit.Reminders.Contains(s_eight),
         visit => visit.Reminders.Any(reminder => reminder > s_eight),
+        visit => visit.Reminders.Any(reminder => s_list.Contains(reminder)),
+        visit => visit.At.ToUniversalTime() == s_eight,
         visit => visit.Number < 8 && visit.At.Hour == 9,
         visit => visit.Number < 8 && visit.At.Year == 2027,
         visit => visit.At.Date == s_firstOfMarch,
@@ -87,6 +89,12 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
         visits => visits.GroupBy(visit => visit.At).OrderBy(same => same.Key).Select(same => same.Count()).ToList(),
         visits => visits.GroupBy(visit => new { visit.Stay.From, IsEven = visit.Number % 2 == 0 }).Count(),
         visits => visits.Join(visits, visit => visit.At, other => other.Next.At, (visit, _) => visit.Number).Order().ToList(),
+        visits => visits.GroupBy(visit => new Slot { At = visit.At }).Count(),
+        visits => visits.OrderBy(visit => visit.Stay.Nights).ThenBy(visit => visit.At).ThenBy(visit => visit.Number)
+            .Select(visit => new { Day = Describe(visit.At), visit.At.DateTime }).Skip(2).ToList(),
+        visits => visits.Where(visit => visit.Number < 3).Select(visit => visit.At.ToUniversalTime()).ToList(),
+        visits => visits.Where(visit => visit.Number > 1 && visit.Number < 5).Min(visit => visit.At).UtcTicks,
+        visits => visits.Where(visit => visit.Number == 0 || visit.Number == 4).Min(visit => visit.At).UtcTicks,
         visits => visits.Max(visit => visit.At).UtcTicks,
         visits => visits.Select(visit => visit.Left).Max()!.Value.UtcTicks,
     ];
@@ -138,10 +146,61 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_query_filter_compares_instants()
+    public async Task Functions_of_the_database_and_sorts_by_name_compare_instants_or_throw()
     {
         await FillAsync();
-        var app = await StartVisitsAsync(table => table.HasQueryFilter(visit => visit.At == s_eight && visit.Next.At == s_eight));
+        var app = await StartVisitsAsync(_ => { });
+        await using var db = app.NewContext<ModelDb>();
+        var visits = db.Set<Visit>();
+        var stay = new Stay(s_eight, 1);
+
+        var sorted = visits.OrderBy(visit => EF.Property<object>(visit, "At")).ThenBy(visit => visit.Number);
+        Assert.Equal([8, 7, 3, 0, 1, 2, 6, 5, 4], sorted.Select(visit => visit.Number));
+        Assert.Equal([3, 4, 5, 6], NumbersOf(visits.Where(visit => EF.Functions.Greatest(visit.At, visit.Next.At) > s_eight)));
+        Assert.Throws<InvalidOperationException>(() => visits.Count(visit => visit.Reminders.IndexOf(s_eight) >= 0));
+        Assert.Throws<InvalidOperationException>(() => visits.Count(visit => visit.Reminders.Intersect(s_list).Any()));
+        Assert.Contains("its members", Assert.Throws<InvalidOperationException>(() => visits.Count(visit => visit.Stay == stay)).Message);
+    }
+
+    [Fact]
+    public async Task A_time_that_is_combined_with_those_of_a_table_in_UTC_is_compared_by_its_instant()
+    {
+        await FillAsync();
+        var app = await StartAsync(model =>
+        {
+            model.AggregateTable<Visit>();
+            model.AggregateTable<Slot>().StoreTimesInUtc();
+        });
+        await using var db = app.NewContext<ModelDb>();
+        var slots = db.Set<Slot>().Select(slot => slot.At);
+
+        Assert.Equal(6, slots.Concat(db.Set<Visit>().Select(visit => visit.At.ToUniversalTime())).Count(time => time == s_eight));
+        if (!IsPostgres)
+        {
+            // PostgreSQL refuses to mix the two types.
+            Assert.Equal(6, slots.Concat(db.Set<Visit>().Select(visit => visit.At)).Count(time => time == s_eight));
+        }
+    }
+
+    [Fact]
+    public async Task An_optional_object_with_columns_may_be_null_and_may_hold_the_latest_time()
+    {
+        await FillAsync();
+        var app = await StartAsync(model => model.AggregateTable<Offer>().ComplexProperty(offer => offer.End).IsRequired(false));
+        await using var db = app.NewContext<ModelDb>();
+
+        Assert.Equal(s_times.Length, await db.Set<Offer>().CountAsync());
+        Assert.Equal(DateTimeOffset.MaxValue, (await db.Set<Offer>().SingleAsync(offer => offer.End!.At > s_eight)).End!.At);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("named")]
+    public async Task A_query_filter_compares_instants(string name)
+    {
+        await FillAsync();
+        Expression<Func<Visit, bool>> filter = visit => visit.At == s_eight && visit.Next.At == s_eight;
+        var app = await StartVisitsAsync(table => _ = name == "" ? table.HasQueryFilter(filter) : table.HasQueryFilter(name, filter));
         await using var db = app.NewContext<ModelDb>();
 
         Assert.Equal([0, 1], NumbersOf(db.Set<Visit>()));
@@ -184,6 +243,8 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
 
     private static DateTimeOffset Parse(string text) => DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
 
+    private static string Describe(DateTimeOffset time) => time.ToString("dd HH:mm zzz", CultureInfo.InvariantCulture);
+
     private static List<int> NumbersOf(IQueryable<Visit> visits) => [.. visits.Select(visit => visit.Number).Order()];
 
     private static string JsonOf(Expression<Func<IQueryable<Visit>, object?>> query, IQueryable<Visit> visits) =>
@@ -199,13 +260,15 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
         }
     }
 
-    private async Task<Instance> StartVisitsAsync(Action<EntityTypeBuilder<Visit>> configure, params IInterceptor[] interceptors)
+    private Task<Instance> StartVisitsAsync(Action<EntityTypeBuilder<Visit>> configure, params IInterceptor[] interceptors) =>
+        StartAsync(model => configure(model.AggregateTable<Visit>()), interceptors);
+
+    private async Task<Instance> StartAsync(Action<ModelBuilder> model, params IInterceptor[] interceptors)
     {
         var app = await StartAsync<ModelDb>(services => services.AddAggregateTables<ModelDb>(Space).ConfigureDbContext<ModelDb>(
-            db => ModelDb.Use(db, model => configure(model.AggregateTable<Visit>())).AddInterceptors(interceptors),
-            ServiceLifetime.Singleton));
+            db => ModelDb.Use(db, model).AddInterceptors(interceptors), ServiceLifetime.Singleton));
         using var scope = SpaceScope.Enter(Space);
-        await app.Get<DbProjections<ModelDb>>().WaitAsync<Visit>();
+        await app.Get<DbProjections<ModelDb>>().WaitAllAsync();
         return app;
     }
 
@@ -233,6 +296,22 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
 
             DateTimeOffset Later(int places) => s_times[(booked.Number + places) % s_times.Length];
         }
+    }
+
+    private sealed record Slot
+    {
+        public DateTimeOffset At { get; init; }
+
+        public static Slot Create(Booked booked) => new() { At = s_times[booked.Number] };
+    }
+
+    private sealed record Deadline(DateTimeOffset At);
+
+    private sealed record Offer
+    {
+        public Deadline? End { get; init; }
+
+        public static Offer Create(Booked booked) => new() { End = booked.Number == 0 ? new(DateTimeOffset.MaxValue) : null };
     }
 
     private sealed class SaveHook : SaveChangesInterceptor;

@@ -13,7 +13,7 @@ internal static class ReturnedEvents
 
     /// <summary>Whether an imported event can be one that the topic has lost. Those are older than all that it still has.</summary>
     /// <param name="original">The event's time in the input; null if it has none, and so happens now.</param>
-    /// <param name="oldestKept">When the topic's first remaining event was published; null if it is empty.</param>
+    /// <param name="oldestKept">The original time of the topic's first remaining event; null if it is empty.</param>
     public static bool MayInclude(DateTimeOffset? original, DateTimeOffset? oldestKept) =>
         original is not null && (oldestKept is null || original <= oldestKept);
 

@@ -49,7 +49,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
             {
                 _id = Digest;
                 before = await CallAsync(new(), cancellation).ConfigureAwait(false);
-                await FindLossAsync(before.FirstOffset, cancellation).ConfigureAwait(false);
+                await FindLossAsync(before, cancellation).ConfigureAwait(false);
             }
 
             if (_read == before.Events && _read > 0)
@@ -82,13 +82,14 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     private void AddToHash(P.ImportedEvent each) =>
         _hash.AppendData(new P.ImportedEvent { Event = each.Event, Version = each.Version }.ToByteArray());
 
-    private async Task FindLossAsync(long firstOffset, CancellationToken cancellation)
+    /// <summary>A later run of an import adds only lines that the topic has never had, and the first run has marked the others.</summary>
+    private async Task FindLossAsync(P.ImportResponse before, CancellationToken cancellation)
     {
-        if (firstOffset > 1)
+        if (before is { FirstOffset: > 1, Events: 0 })
         {
             var kept = new TopicsClient(calls).ReadAsync(topic, TopicStart.First, cancellationToken: cancellation);
-            _lostThrough = firstOffset - 1;
-            _oldestKept = (await kept.FirstOrDefaultAsync(cancellation).ConfigureAwait(false))?.At;
+            _lostThrough = before.FirstOffset - 1;
+            _oldestKept = (await kept.FirstOrDefaultAsync(cancellation).ConfigureAwait(false))?.OriginalAt;
         }
     }
 
@@ -137,7 +138,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
     {
         var after = await CallAsync(new(), cancellation).ConfigureAwait(false);
         var warnings = await new ImportWarnings(calls, topic)
-            .FindAsync(_pendingFor, hadLostEvents: _lostThrough > 0, cancellation).ConfigureAwait(false);
+            .FindAsync(_pendingFor, hadLostEvents: before.FirstOffset > 1, cancellation).ConfigureAwait(false);
         warnings.AddRange(_ofEarlierRun);
         if (_firstWrappedLine is { } line)
         {

@@ -36,6 +36,9 @@ internal sealed class TimeTranslator(ISqlExpressionFactory sql, IRelationalTypeM
     /// <summary>Marks a time that the database must not compute with if it is text. EF Core then does that itself, or throws.</summary>
     public static T InMemory<T>(T time) => time;
 
+    /// <summary>Stands for <c>ToUniversalTime</c>, after which the database can combine a time with those of other tables.</summary>
+    public static DateTimeOffset InUtc(DateTimeOffset time) => time.ToUniversalTime();
+
     public SqlExpression? Translate(
         SqlExpression? instance, MethodInfo method, IReadOnlyList<SqlExpression> arguments,
         IDiagnosticsLogger<DbLoggerCategory.Query> logger)
@@ -46,12 +49,20 @@ internal sealed class TimeTranslator(ISqlExpressionFactory sql, IRelationalTypeM
         }
 
         var time = arguments[0];
-        if (!IsText(time))
+        var holdsUtc = time.TypeMapping?.Converter?.ProviderClrType == typeof(DateTime);
+        if (method.Name == nameof(InUtc))
         {
-            return time;
+            return holdsUtc || IsPostgres ? time : null;
         }
 
-        return method.Name == nameof(Instant) ? InstantOf(time, typeof(DateTimeOffset)) : null;
+        if (method.Name == nameof(InMemory))
+        {
+            return IsText(time) || TimeColumns.IsText(time.TypeMapping?.ElementTypeMapping?.Converter) ? null : time;
+        }
+
+        // SQLite lets a Concat or a ?: mix text into times in UTC, and EF Core then knows only the first one's mapping.
+        var mayBeText = IsText(time) || (holdsUtc && !IsPostgres);
+        return mayBeText ? InstantOf(time, typeof(DateTimeOffset)) : time;
     }
 
     public SqlExpression? Translate(
@@ -71,20 +82,20 @@ internal sealed class TimeTranslator(ISqlExpressionFactory sql, IRelationalTypeM
         var mapping = (RelationalTypeMapping)types.FindMapping(typeof(DateTime))!.WithComposedConverter(ColumnConverters.ForTime(type));
         if (IsPostgres)
         {
-            return sql.Convert(InMicroseconds(time), type, mapping);
+            return Typed("timestamptz", [InMicroseconds(time)], type, mapping);
         }
 
         // SQLite's date functions keep only milliseconds, so the fraction goes around them.
         var offset = Text("substr", time, sql.Constant(-OffsetLength));
         var seconds = Text("datetime", sql.Add(Text("substr", time, sql.Constant(1), sql.Constant(SecondsLength)), offset));
         var fraction = Text("substr", WithoutOffset(time), sql.Constant(SecondsLength + 1));
-        return sql.Convert(IfHasOffset(time, sql.Add(seconds, fraction)), type, mapping);
+        return Typed("trim", [IfHasOffset(time, sql.Add(seconds, fraction))], type, mapping);
     }
 
     /// <summary>The time as a clock at its place shows it. PostgreSQL ignores the offset when it reads a time without a zone.</summary>
     private SqlExpression ClockOf(SqlExpression time) => IsPostgres
         ? sql.Convert(InMicroseconds(time), typeof(DateTime), types.FindMapping(typeof(DateTime), "timestamp without time zone"))
-        : sql.Convert(IfHasOffset(time, WithoutOffset(time)), typeof(DateTime), types.FindMapping(typeof(DateTime)));
+        : Typed("trim", [IfHasOffset(time, WithoutOffset(time))], typeof(DateTime), types.FindMapping(typeof(DateTime)));
 
     /// <summary>PostgreSQL would round the seventh digit, which its provider cuts off a parameter. It refuses an empty text.</summary>
     private SqlExpression InMicroseconds(SqlExpression time)
@@ -108,5 +119,9 @@ internal sealed class TimeTranslator(ISqlExpressionFactory sql, IRelationalTypeM
     }
 
     private SqlExpression Text(string function, params SqlExpression[] arguments) =>
-        sql.Function(function, arguments, nullable: true, arguments.Select(_ => true), typeof(string), TextMapping);
+        Typed(function, arguments, typeof(string), TextMapping);
+
+    /// <summary>EF Core looks through a cast when it infers a type, so a function gives the type, even one that does nothing.</summary>
+    private SqlExpression Typed(string function, SqlExpression[] arguments, Type type, RelationalTypeMapping? mapping) =>
+        sql.Function(function, arguments, nullable: true, arguments.Select(_ => true), type, mapping);
 }
