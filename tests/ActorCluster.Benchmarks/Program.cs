@@ -26,6 +26,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     CommandsCommand.Create(),
     StreamsCommand.Create(),
     TablesCommand.Create(),
+    FillCommand.Create(),
     SearchCommand.Create(),
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),
