@@ -81,6 +81,7 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
             visit.At.DayOfWeek,
             visit.Stay.From.Date,
             Text = visit.At.ToString("O"),
+            Left = visit.Left.ToString(),
         }).ToList(),
         visits => visits.Where(visit => visit.Number != 7).Select(visit => visit.At).Order().Skip(5).ToList(),
         visits => visits.Select(visit => visit.At).Distinct().Count(),
@@ -180,6 +181,24 @@ public sealed class TimeOffsetTests(SharedNode node) : DatabaseTest(node)
             // PostgreSQL refuses to mix the two types.
             Assert.Equal(6, slots.Concat(db.Set<Visit>().Select(visit => visit.At)).Count(time => time == s_eight));
         }
+    }
+
+    [Fact]
+    public async Task A_time_joins_with_that_of_an_ordinary_entity()
+    {
+        await FillAsync();
+        var app = await StartAsync(model =>
+        {
+            model.AggregateTable<Visit>();
+            model.Entity<Deadline>().Property<int>("Id");
+        });
+        await using var db = app.NewContext<ModelDb>();
+        db.Add(new Deadline(s_eight.ToUniversalTime()));
+        await db.SaveChangesAsync();
+
+        var due = db.Set<Visit>().Join(db.Set<Deadline>(), visit => visit.At, deadline => deadline.At, (visit, _) => visit);
+
+        Assert.Equal([0, 1, 2], NumbersOf(due));
     }
 
     [Fact]

@@ -61,7 +61,9 @@ internal sealed class TimeTranslator(ISqlExpressionFactory sql, IRelationalTypeM
         }
 
         // SQLite lets a Concat or a ?: mix text into times in UTC, and EF Core then knows only the first one's mapping.
-        var mayBeText = IsText(time) || (holdsUtc && !IsPostgres);
+        // Its provider's own form, which the application's other entities have, is text with an offset too.
+        var hasProvidersForm = time.TypeMapping is { Converter: null } mapping && mapping.ClrType == typeof(DateTimeOffset);
+        var mayBeText = IsText(time) || (!IsPostgres && (holdsUtc || hasProvidersForm));
         return mayBeText ? InstantOf(time, typeof(DateTimeOffset)) : time;
     }
 

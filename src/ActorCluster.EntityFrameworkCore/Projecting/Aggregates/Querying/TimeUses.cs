@@ -82,7 +82,8 @@ internal sealed class TimeUses(IReadOnlyModel model) : ExpressionVisitor
 
         if (s_ofClock.Contains(name))
         {
-            return Expression.Property(Expression.Property(Visit(time), nameof(DateTimeOffset.DateTime)), name);
+            var clock = Expression.Property(Visit(time), typeof(DateTimeOffset).GetProperty(nameof(DateTimeOffset.DateTime))!);
+            return Expression.Property(clock, typeof(DateTime).GetProperty(name)!);
         }
 
         return node.Update(s_ofInstant.Contains(name) ? InstantOf(time) : InMemory(time));
@@ -118,7 +119,7 @@ internal sealed class TimeUses(IReadOnlyModel model) : ExpressionVisitor
             return node.Update(node.Object is null ? null : InstantOf(node.Object), node.Arguments.Select(InstantOf));
         }
 
-        return node.Object?.Type == typeof(DateTimeOffset)
+        return node.Object is { } time && IsTime(time.Type) && node.Method.Name != nameof(Nullable<>.GetValueOrDefault)
             ? node.Update(InMemory(node.Object), Visit(node.Arguments))
             : VisitOtherMethod(node);
     }
@@ -271,8 +272,9 @@ internal sealed class TimeUses(IReadOnlyModel model) : ExpressionVisitor
                 return Expression.Call(typeof(EF), nameof(EF.Property), [time.Type], Visit(owner), Expression.Constant(column.Name));
             }
 
-            // This entity has no times as text.
-            return AggregateModel.PartsOf(entity.GetRootType()).Any(TimeColumns.AreIn) ? null : Visit(time);
+            var table = AggregateModel.TableOf(entity);
+            var isInUtc = table is not null && !AggregateModel.PartsOf(table).Any(TimeColumns.AreIn);
+            return isInUtc ? Visit(time) : null;
         }
 
         return null;

@@ -14,7 +14,7 @@ namespace ActorCluster.ReadModels.Stores;
 /// <param name="Cluster">The cluster that has made them; 0 in a node's own file.</param>
 internal sealed record ModelRecord(string Name, Declaration Declaration, long Build, ModelSource Source, Checkpoint At, long Cluster)
 {
-    /// <summary>Names the row of <c>_controls</c> whose <c>build</c> holds <see cref="BuiltAfter"/>. Release 0.12 knows no such column.</summary>
+    /// <summary>A row of <c>_controls</c> holds <see cref="BuiltAfter"/>, so that the tables stay as release 0.12 knows them.</summary>
     public const string StartSuffix = "#start";
 
     public const string Select = $"""
