@@ -50,6 +50,23 @@ public sealed class ImportedAgainTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_projection_stops_if_lines_without_a_time_are_imported_again_after_a_deletion()
+    {
+        const string Line = """{"type": "placed", "data": {"id": "1", "customer": "ann", "total": 1}}""";
+        await ImportAsync(Line);
+        var app = await StartAsync(services => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic));
+        await app.Projections.WaitAsync("sales");
+        await Cluster.Topics.DeleteAsync(Topic);
+
+        await ImportAsync(Line);
+
+        var imported = await Cluster.Topics.ReadAsync(Topic).SingleAsync();
+        Assert.Equal("1", imported.Headers.GetValueOrDefault("actorcluster-lost-through"));
+        await Log.WaitForAsync($"offset 2 of topic '{Topic}' was imported");
+        Assert.Equal(1, await CountOrdersAsync(app));
+    }
+
+    [Fact]
     public async Task A_projection_stops_at_an_old_event_behind_new_ones_in_a_topic_with_retention()
     {
         await StartAfterTwoOrdersAsync();

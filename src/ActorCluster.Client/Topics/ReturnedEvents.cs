@@ -11,11 +11,10 @@ internal static class ReturnedEvents
     /// <summary>The last offset that the topic had lost before the import.</summary>
     public const string Header = "actorcluster-lost-through";
 
-    /// <summary>Whether an imported event can be one that the topic has lost. Those are older than all that it still has.</summary>
-    /// <param name="original">The event's time in the input; null if it has none, and so happens now.</param>
+    /// <summary>Whether an imported event can be a lost one. In an emptied topic, any can; otherwise only an old one.</summary>
+    /// <param name="original">The event's time in the input; null if the line has none.</param>
     /// <param name="oldestKept">The original time of the topic's first remaining event; null if it is empty.</param>
-    public static bool MayInclude(DateTimeOffset? original, DateTimeOffset? oldestKept) =>
-        original is not null && (oldestKept is null || original <= oldestKept);
+    public static bool MayInclude(DateTimeOffset? original, DateTimeOffset? oldestKept) => oldestKept is null || original <= oldestKept;
 
     /// <returns>0 for an event without the header.</returns>
     public static long LostThrough(IReadOnlyDictionary<string, string> headers) =>

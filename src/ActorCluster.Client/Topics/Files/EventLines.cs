@@ -94,7 +94,7 @@ internal static partial class EventLines
     {
         var headers = given?.ToDictionary() ?? [];
 
-        // Its offset is one of the topic that the line comes from.
+        // This header names an offset of the source topic, which means nothing in the target.
         headers.Remove(ReturnedEvents.Header);
         var isInHeader = headers.Remove(OriginalTime.Header, out var header);
         if ((header ?? EventEnvelope.TextAt(json, "at")) is not { } text)
