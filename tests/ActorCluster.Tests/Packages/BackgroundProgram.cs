@@ -40,7 +40,7 @@ internal sealed class BackgroundProgram(Process process) : IAsyncDisposable
 
     public Task KillAsync()
     {
-        process.Kill();
+        process.Kill(entireProcessTree: true);
         return process.WaitForExitAsync();
     }
 
