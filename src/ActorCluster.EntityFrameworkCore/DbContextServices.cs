@@ -180,11 +180,12 @@ public static class DbContextServices
         services.AddSingleton(host =>
         {
             var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, isRequired)));
             var calls = ClusterOf(host).Client?.Calls;
+            var values = calls?.Values ?? ValueSerializer.Default;
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, values, isRequired)));
             foreach (var table in tables.All)
             {
-                JsonColumn.Use(table.Class, calls?.Values ?? ValueSerializer.Default);
+                JsonColumn.Use(table.Class, values);
                 calls?.State.Get<AppendGuard>().NoteUse(table.Topic, table.Class);
             }
 

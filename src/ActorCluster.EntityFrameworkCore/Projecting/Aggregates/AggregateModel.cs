@@ -1,6 +1,7 @@
 using ActorCluster.Client.Aggregates;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
@@ -87,11 +88,12 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, bool isRequired = true)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, ValueSerializer values, bool isRequired)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
         mistakes.AddRange(entities.SelectMany(entity => PassedOverBy(entity.ClrType)));
+        mistakes.AddRange(entities.SelectMany(entity => UnreadableMembersOf(entity, values)));
         if (entities.Count == 0 && isRequired)
         {
             mistakes.Add($"{db.GetType().Name} has no aggregate's table: call model.AggregateTable<YourAggregate>() in OnModelCreating");
@@ -130,6 +132,15 @@ internal static class AggregateModel
 
     private static IEnumerable<string> PassedOverBy<T>()
         where T : class => AggregateType<T>.Instance.DescribePassedOver();
+
+    /// <summary>The first stream that sets such a member would be parked.</summary>
+    private static IEnumerable<string> UnreadableMembersOf(IEntityType entity, ValueSerializer values) =>
+        from column in PartsOf(entity).SelectMany(type => type.GetDeclaredProperties()).Where(ColumnConverters.IsJsonText)
+        let loss = UnreadableParts.Find(column.ClrType, values)
+        where loss is not null
+        let member = $"{column.DeclaringType.ClrType.Name}.{column.Name}"
+        select $"the table of {entity.ClrType.Name} cannot hold {member}{loss.Path}, because {loss.Reason}. "
+            + $"If queries do not need {member}, give it [NotMapped]";
 
     private static IEnumerable<string> CascadesOf(IEntityType entity) =>
         from key in entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredForeignKeys())

@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ActorCluster.Client.Values.Serialization;
+
+/// <summary>
+/// Finds, from declarations alone, a part of a type that JSON can never give back. It calls none of the application's converters, and
+/// leaves what depends on a value to <see cref="RoundTrip"/>.
+/// </summary>
+internal sealed class UnreadableParts
+{
+    private readonly HashSet<Type> _visited = [];
+    private readonly JsonSerializerOptions _options;
+
+    private UnreadableParts(JsonSerializerOptions options) => _options = options;
+
+    /// <returns>The first such part, with a reason that names its fix; null if there is none.</returns>
+    public static ValueLoss? Find(Type type, ValueSerializer values)
+    {
+        JsonTypeInfo contract;
+        try
+        {
+            contract = values.ContractOf(type);
+        }
+        catch (NotSupportedException invalid)
+        {
+            return new("", invalid.Message);
+        }
+
+        return new UnreadableParts(contract.Options).FindIn(type);
+    }
+
+    private static bool IsOfSerializer(JsonConverter converter) => converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+
+    /// <summary>The serializer cannot create a <c>FrozenSet</c> or a <c>Type</c>, for example, and only an attempt tells that.</summary>
+    private static bool IsUnsupported(JsonTypeInfo contract)
+    {
+        try
+        {
+            JsonSerializer.Deserialize(contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", contract);
+            return false;
+        }
+        catch (JsonException)
+        {
+            // A number or a time is supported, but is no list.
+            return false;
+        }
+        catch (NotSupportedException)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>The reader passes over computed and ignored members, and fills a populated one without creating it.</summary>
+    private static bool IsCreatedByReader(JsonPropertyInfo member) => member.CustomConverter is null
+        && TypeFields.IsRead(member) && TypeFields.RoleOf(member).HoldsData && !TypeFields.IsPopulated(member);
+
+    private ValueLoss? FindIn(Type declared)
+    {
+        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        var contract = _options.GetTypeInfo(type);
+        var hasOwnConverter = !IsOfSerializer(contract.Converter) && !ValueConverters.Made(contract.Converter);
+        if (hasOwnConverter || !_visited.Add(type))
+        {
+            return null;
+        }
+
+        return contract.Kind == JsonTypeInfoKind.Object || contract.PolymorphismOptions is not null
+            ? FindInObject(contract)
+            : FindInItems(contract);
+    }
+
+    private ValueLoss? FindInObject(JsonTypeInfo contract)
+    {
+        var name = contract.Type.Name;
+        if (ValueContracts.ConstructionProblem(contract) is { } problem)
+        {
+            // The application cannot put an attribute on a type of the framework.
+            return new("", TypeFields.IsOfFramework(contract.Type) ? $"{name} cannot be read: give it a JSON converter" : problem);
+        }
+
+        // An abstract type's members are read as those of its subclasses.
+        var members = contract.Type.IsAbstract ? [] : contract.Properties.Where(IsCreatedByReader);
+        var inMembers = members.Select(member => FindIn(member.PropertyType)?.Under($".{TypeFields.NameOf(member)}"));
+        var inSubclasses = (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(subclass => FindIn(subclass.DerivedType));
+        return inMembers.Concat(inSubclasses).FirstOrDefault(loss => loss is not null);
+    }
+
+    private ValueLoss? FindInItems(JsonTypeInfo contract)
+    {
+        if (IsOfSerializer(contract.Converter) && IsUnsupported(contract))
+        {
+            return new("", $"{contract.Type.Name} cannot be read: choose another type, or give it a JSON converter");
+        }
+
+        var isOurDictionary = ValueConverters.Made(contract.Converter) && contract.Type.GenericTypeArguments.Length == 2;
+        var key = isOurDictionary ? contract.Type.GenericTypeArguments[0] : contract.KeyType;
+        if (key is not null && !CanBeKey(key))
+        {
+            return new("", $"{key.Name} cannot be a dictionary's key: use its value as the key, or give it a JSON converter that "
+                + "overrides ReadAsPropertyName and WriteAsPropertyName");
+        }
+
+        return ValueConverters.ElementOf(contract) is { } element ? FindIn(element)?.Under("[]") : null;
+    }
+
+    /// <summary>A key is a member's name in JSON. The serializer has that form for its simple types, whatever their converter.</summary>
+    private bool CanBeKey(Type key)
+    {
+        var contract = _options.GetTypeInfo(key);
+        if (contract.Kind != JsonTypeInfoKind.None)
+        {
+            return false;
+        }
+
+        var reader = contract.Converter.GetType().GetMethod(nameof(JsonConverter<>.ReadAsPropertyName))!;
+        var readsNames = reader.DeclaringType != reader.GetBaseDefinition().DeclaringType;
+        return readsNames || IsOfSerializer(contract.Converter) || TypeFields.IsOfFramework(key);
+    }
+}
