@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using ActorCluster.Tests.Docs;
 using Xunit;
@@ -99,9 +100,10 @@ public sealed class WatchedServiceTests(PackedClone packed)
                 var answer = await http.GetStringAsync(path);
                 return isChanged(answer) ? answer : null;
             }
-            catch (HttpRequestException)
+            catch (HttpRequestException failure)
+                when (failure.StatusCode is null or HttpStatusCode.ServiceUnavailable or HttpStatusCode.NotFound)
             {
-                // The service restarts, or the old one lacks the path.
+                // The service is down or stops, or the old one lacks the path.
                 return null;
             }
         }, everyMs: 500, RestartTimeout);
