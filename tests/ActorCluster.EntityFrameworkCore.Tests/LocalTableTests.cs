@@ -1,4 +1,3 @@
-using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
@@ -7,7 +6,6 @@ using ActorCluster.EntityFrameworkCore;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -16,20 +14,16 @@ using static ActorCluster.Tests.EntityFrameworkCore.Members;
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
 /// <summary>The life of a local file: its fill, its replacement, and what reaches it.</summary>
-public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
+public sealed class LocalTableTests(SharedNode node) : LocalFileTest(node)
 {
-    private Members _members = null!;
-
-    private string[] Files => Directory.GetFiles(TablesFolder, "*.db");
-
     [Fact]
     public async Task Each_instance_fills_its_own_file_without_a_lock_and_reports_it()
     {
         using var scope = (await JoinAsync(3)).Enter();
-        var first = await _members.StartLocalAsync<Old>();
+        var first = await Club.StartLocalAsync<Old>();
         TablesFolder = "second";
-        var second = await _members.StartLocalAsync<Old>();
-        await _members.AppendAsync("1", new Paid(5));
+        var second = await Club.StartLocalAsync<Old>();
+        await Club.AppendAsync("1", new Paid(5));
 
         foreach (var app in new[] { first, second })
         {
@@ -98,13 +92,13 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
         using var scope = (await JoinAsync(9)).Enter();
         var old = await FillAsync<Old>();
         var slow = new Obstructed { At = 8 };
-        var app = await _members.StartLocalAsync<Wide>(slow.AddTo);
+        var app = await Club.StartLocalAsync<Wide>(slow.AddTo);
         await app.Instance.WaitUntilUnreadyAsync("'tallies' is at offset 7 of 9");
         Assert.Contains(old, Files);
         await StopAllAsync();
 
         var resumed = new Obstructed();
-        app = await _members.StartLocalAsync<Wide>(resumed.AddTo);
+        app = await Club.StartLocalAsync<Wide>(resumed.AddTo);
         await app.Instance.WaitUntilReadyAsync();
 
         Assert.Equal([8, 9], resumed.Applied);
@@ -116,12 +110,12 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
     public async Task A_failing_projection_keeps_a_new_file_unready_but_only_degrades_a_filled_one()
     {
         using var scope = (await JoinAsync(2)).Enter();
-        var app = await _members.StartLocalAsync<Old>(new Obstructed { At = 2, Throws = true }.AddTo);
+        var app = await Club.StartLocalAsync<Old>(new Obstructed { At = 2, Throws = true }.AddTo);
         await app.Instance.WaitUntilUnreadyAsync("a bug");
         await FillAsync<Old>();
 
-        await _members.AppendAsync("1", new Paid(1));
-        app = await _members.StartLocalAsync<Old>(new Obstructed { At = 3, Throws = true }.AddTo);
+        await Club.AppendAsync("1", new Paid(1));
+        app = await Club.StartLocalAsync<Old>(new Obstructed { At = 3, Throws = true }.AddTo);
 
         await Eventually.HoldsAsync("it is degraded", async () => (await app.Instance.ReadinessAsync()).Status == HealthStatus.Degraded);
     }
@@ -130,7 +124,7 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
     public async Task Only_a_projection_can_write_although_its_context_returns_to_the_pool()
     {
         using var scope = (await JoinAsync(1)).Enter();
-        var app = await _members.StartLocalAsync<Old>();
+        var app = await Club.StartLocalAsync<Old>();
         await app.TalliesAsync();
         var pooled = Enumerable.Range(0, 20).Select(_ => app.NewContext()).ToList();
 
@@ -160,13 +154,13 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
     {
         const string Person = "c-81f3-ann";
         using var scope = (await JoinAsync(2)).Enter();
-        await _members.AppendAsync(Person, new Joined($"{Person}@example.com"));
+        await Club.AppendAsync(Person, new Joined($"{Person}@example.com"));
         await FillAsync<Old>();
-        var app = wasDown ? null : await _members.StartLocalAsync<Old>();
+        var app = wasDown ? null : await Club.StartLocalAsync<Old>();
         Assert.True(HasBytesOf(Person));
 
-        await _members.EraseAsync(Person);
-        app ??= await _members.StartLocalAsync<Old>();
+        await Club.EraseAsync(Person);
+        app ??= await Club.StartLocalAsync<Old>();
 
         Assert.NotEqual(HealthStatus.Unhealthy, (await app.Instance.ReadinessAsync()).Status);
         Assert.Equal(["0 1", "1 1"], await app.TalliesAsync());
@@ -182,11 +176,11 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
         var old = await FillAsync<Old>();
         await Cluster.Topics.DeleteAsync(Members.Topic);
 
-        var app = await _members.StartLocalAsync<Wide>();
+        var app = await Club.StartLocalAsync<Wide>();
         await app.Instance.WaitUntilReadyAsync();
         await Log.WaitForAsync($"{old} is kept");
         Assert.Equal(ErrorCodes.Compacted, (await Assert.ThrowsAsync<ActorClusterException>(app.TalliesAsync)).Code);
-        await _members.AppendAsync("new", new Joined("new"));
+        await Club.AppendAsync("new", new Joined("new"));
         Assert.Equal(["new new 0"], await app.RowsAsync());
         Assert.Contains(old, Files);
 
@@ -195,7 +189,7 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
         await Eventually.HoldsAsync("the old file is deleted", () => !Files.Contains(old));
 
         // The rebuild after an erasure needs no second consent.
-        await _members.EraseAsync("new");
+        await Club.EraseAsync("new");
         Assert.Empty(await app.TalliesAsync());
     }
 
@@ -203,19 +197,18 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
     public async Task A_new_file_fills_during_the_pause_of_a_restore_and_the_old_one_stays_until_its_end()
     {
         using var scope = (await JoinAsync(2)).Enter();
-        using var backup = new MemoryStream();
-        await Cluster.Backups.SaveAsync(backup);
-        await _members.AppendAsync("lost", new Joined("lost"));
+        var backup = await BackUpAsync();
+        await Club.AppendAsync("lost", new Joined("lost"));
         var old = await FillAsync<Old>();
-        await Cluster.Spaces.RestoreAsync(_members.Space, new MemoryStream(backup.ToArray()), new() { Replace = true });
+        await RestoreAsync(backup, isPaused: true);
 
-        var app = await _members.StartLocalAsync<Wide>();
+        var app = await Club.StartLocalAsync<Wide>();
         await app.Instance.WaitUntilReadyAsync();
         await Log.WaitForAsync($"{old} is kept");
         Assert.Equal(["0 1", "1 1"], await app.TalliesAsync());
         Assert.Contains(old, Files);
 
-        await Cluster.Spaces.ResumeAsync(_members.Space);
+        await Cluster.Spaces.ResumeAsync(Club.Space);
         await Eventually.HoldsAsync("the old file is deleted", () => !Files.Contains(old));
     }
 
@@ -223,34 +216,36 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
     public async Task A_restore_that_ends_a_stuck_fill_keeps_the_old_file()
     {
         using var scope = (await JoinAsync(2)).Enter();
-        using var backup = new MemoryStream();
-        await Cluster.Backups.SaveAsync(backup);
-        await _members.AppendAsync("lost", new Joined("lost"));
+        var backup = await BackUpAsync();
+        await Club.AppendAsync("lost", new Joined("lost"));
         var old = await FillAsync<Old>();
-        var app = await _members.StartLocalAsync<Wide>(new Obstructed { At = 3, Throws = true }.AddTo);
+        var app = await Club.StartLocalAsync<Wide>(new Obstructed { At = 3, Throws = true }.AddTo);
         await app.Instance.WaitUntilUnreadyAsync("a bug");
 
-        await Cluster.Spaces.RestoreAsync(_members.Space, new MemoryStream(backup.ToArray()), new() { Replace = true });
+        await RestoreAsync(backup, isPaused: true);
 
         await Log.WaitForAsync($"{old} is kept");
     }
 
-    [Fact]
-    public async Task A_new_file_refuses_a_cluster_that_the_old_one_would_refuse()
+    [Theory]
+    [InlineData("LocalDb`1")]
+    [InlineData("Renamed")]
+    public async Task A_new_file_refuses_a_cluster_that_the_old_one_would_refuse(string oldContext)
     {
         using var scope = (await JoinAsync(1)).Enter();
-        var old = await FillAsync<Old>();
+        var old = Path.Combine(TablesFolder, $"{oldContext}.0123456789ABCDEF.1.db");
+        File.Move(await FillAsync<Old>(), old);
         await using (var connection = new SqliteConnection($"Data Source={old};Pooling=false"))
         {
             await connection.OpenAsync();
             await using var command = connection.CreateCommand();
             command.CommandText = "INSERT INTO ActorClusterProjections (Name, Identity, Owner, Position) VALUES (@name, @id, @id, 7)";
-            command.Parameters.AddWithValue("name", DatabaseAncestry.RowNameOf(typeof(LocalDb<Old>).Name));
+            command.Parameters.AddWithValue("name", DatabaseAncestry.RowNameOf(oldContext));
             command.Parameters.AddWithValue("id", Guid.Empty);
             await command.ExecuteNonQueryAsync();
         }
 
-        var app = await _members.StartLocalAsync<Wide>();
+        var app = await Club.StartLocalAsync<Wide>();
 
         await app.Instance.WaitUntilUnreadyAsync("unrelated cluster");
         Assert.Contains(old, Files);
@@ -264,67 +259,9 @@ public sealed class LocalTableTests(SharedNode node) : DatabaseTest(node)
         await File.WriteAllTextAsync(Path.Combine(TablesFolder, "Renamed.0123456789ABCDEF.1.db"), "rows");
         await File.WriteAllTextAsync(Path.Combine(TablesFolder, "notes.db"), "notes");
 
-        await _members.StartLocalAsync<Old>();
+        await Club.StartLocalAsync<Old>();
 
         await Eventually.HoldsAsync("the removed context's file is deleted", () => !Files.Any(file => file.Contains("Renamed")));
         Assert.Contains(Files, file => file.EndsWith("notes.db", StringComparison.Ordinal));
-    }
-
-    /// <summary>Creates the test's space with some members.</summary>
-    private async Task<Members> JoinAsync(int count, params object[] later)
-    {
-        _members = await CreateAsync(this, Cluster, Topic);
-        using var scope = _members.Enter();
-        await _members.JoinAsync(count, later);
-        return _members;
-    }
-
-    /// <summary>Runs an instance until it is ready, and compares its rows without a further wait.</summary>
-    /// <returns>The only file that it leaves.</returns>
-    private async Task<string> FillAsync<T>(int version = 0)
-        where T : class, IMember
-    {
-        await StopAllAsync();
-        var app = await _members.StartLocalAsync<T>(version: version);
-        await app.Instance.WaitUntilReadyAsync();
-        var rows = await app.ReadAsync();
-        Assert.Equal((await _members.TalliesAsync()).Count, rows.Count);
-        foreach (var row in rows)
-        {
-            Assert.Equal(await app.FoldAsync(row.Id), row);
-        }
-
-        Assert.Equal(await _members.TalliesAsync(), await app.TalliesAsync());
-        await Eventually.HoldsAsync("one file is left", () => Files.Length == 1);
-        await StopAllAsync();
-        return Files[0];
-    }
-
-    private bool HasBytesOf(string text) => Directory.GetFiles(TablesFolder, "*.db*")
-        .Where(path => !path.EndsWith("-shm", StringComparison.Ordinal))
-        .Any(path => LiveFile.ReadAllBytes(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
-
-    /// <summary>Hangs or throws at one offset.</summary>
-    private sealed class Obstructed : Tallying
-    {
-        public long At { get; init; }
-
-        public bool Throws { get; init; }
-
-        public List<long> Applied { get; } = [];
-
-        public void AddTo(IServiceCollection services) => services.AddSingleton<Tallying>(this);
-
-        public override async Task ApplyAsync(DbContext db, Event received, CancellationToken cancellationToken)
-        {
-            if (received.Offset == At && Throws)
-            {
-                throw new InvalidOperationException("a bug");
-            }
-
-            await Task.Delay(received.Offset == At ? Timeout.Infinite : 0, cancellationToken);
-            Applied.Add(received.Offset);
-            await base.ApplyAsync(db, received, cancellationToken);
-        }
     }
 }

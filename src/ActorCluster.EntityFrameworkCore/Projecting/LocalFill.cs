@@ -84,7 +84,7 @@ internal sealed class LocalFill(Database database, LocalFile file, ProjectionSet
                 }
             }
 
-            pending = behind.FindAll(each => !lost.Contains(each.WholeName));
+            pending = await KeepServedAsync(behind.FindAll(each => !lost.Contains(each.WholeName)), stop);
             if (pending.Count > 0)
             {
                 Succeeded();
@@ -115,6 +115,18 @@ internal sealed class LocalFill(Database database, LocalFile file, ProjectionSet
         }
 
         return targets;
+    }
+
+    /// <summary>A wildcard stops serving a space that is paused during the fill, so that table would never catch up.</summary>
+    private async Task<List<FillTarget>> KeepServedAsync(List<FillTarget> targets, CancellationToken stop)
+    {
+        if (!targets.Exists(each => each.IsOfTenant))
+        {
+            return targets;
+        }
+
+        var served = (await FindTargetsAsync(stop)).Select(each => each.Table.Name).ToHashSet();
+        return targets.FindAll(each => served.Contains(each.Table.Name));
     }
 
     private async Task<bool> IsAnyPausedAsync(CancellationToken stop)
@@ -158,13 +170,19 @@ internal sealed class LocalFill(Database database, LocalFile file, ProjectionSet
 
     private void ReportProgress(List<FillTarget> pending)
     {
+        var failing = pending.Select(each => each.Table).FirstOrDefault(table => table.Local.Runner?.Problem is not null);
+
         // Later rounds only decide on the old files, and the tables report their own faults then.
         if (_isFilled)
         {
+            if (failing is not null && file.OldFiles is [_, ..] old)
+            {
+                ReportKept(old, $"'{failing.Name}' fails before it has caught up");
+            }
+
             return;
         }
 
-        var failing = pending.Select(each => each.Table).FirstOrDefault(table => table.Local.Runner?.Problem is not null);
         var elapsed = TimeProvider.System.GetElapsedTime(_startedAt);
         if (failing?.Local.Runner?.Problem is { } problem)
         {

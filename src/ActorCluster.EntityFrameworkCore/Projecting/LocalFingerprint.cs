@@ -14,7 +14,7 @@ internal static class LocalFingerprint
     /// <param name="isDevelopment">Whether each build counts as other code.</param>
     public static IEnumerable<string> Of(DbContext db, IReadOnlyList<ProjectionDefinition> all, string space, bool isDevelopment)
     {
-        var sources = all.Select(each => $"{each.Name} {each.Topic} {each.Code?.Version} {each.Code?.Settings}");
+        var sources = all.Select(each => $"{each.Name} {each.Topic} {each.Spaces} {each.Code?.Version} {each.Code?.Settings}");
         var entities = db.Model.GetEntityTypes().ToList();
         var versions = entities.Where(AggregateModel.IsAggregate)
             .Select(table => $"{table.GetTableName()} {table[AggregateModel.CodeVersionAnnotation]}");

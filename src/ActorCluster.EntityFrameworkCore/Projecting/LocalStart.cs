@@ -63,7 +63,8 @@ internal sealed class LocalStart(Database database, LocalFolder folder, Projecti
                 refusals.Add(
                     $"the local projection '{projection.WholeName}' needs all its events to fill a new file, but topic "
                     + $"'{projection.Topic}' has retention or compaction. Keep the projection in {OwnDatabase}, or turn that off. "
-                    + "To reach an embedded node for that, start once without the projection");
+                    + "To reach an embedded node for that, start once without the projection. That start deletes the projection's rows, "
+                    + "so copy the folder of the tables first if the topic has already lost events");
             }
         }
 

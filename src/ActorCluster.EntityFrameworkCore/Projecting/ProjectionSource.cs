@@ -140,6 +140,13 @@ internal sealed class ProjectionSource(HostCluster cluster, string topic)
     public async Task<bool> ContinuesAsync(ProjectionProgress progress, CancellationToken cancellation)
     {
         var summary = await cluster.Api.Topics.GetAsync(topic, cancellation).ConfigureAwait(false);
+        var isAtStartOfRebuild = progress is { Position: > 0, PublishedAtUnixMs: null };
+        if (summary is null && isAtStartOfRebuild)
+        {
+            // The rebuild has accepted the topic's deletion, and the next event follows the deleted ones.
+            return progress.Position == (await ReadEndAsync(cancellation).ConfigureAwait(false)).LastOffset;
+        }
+
         if (summary?.FirstOffset is { } first && progress.Position + 1 < first)
         {
             throw new ActorClusterException(

@@ -81,7 +81,7 @@ internal sealed class LocalFile(string context, LocalFolder folder, Func<ChosenF
 
     public void DeleteOldFiles()
     {
-        foreach (var old in OldFiles)
+        foreach (var old in folder.NoteCaughtUp(Open.Name))
         {
             old.Delete();
             log.LogInformation("Deleted {File}, which the local tables of {Context} no longer need", old.Path, context);

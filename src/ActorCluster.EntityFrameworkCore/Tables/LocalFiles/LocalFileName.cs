@@ -15,6 +15,8 @@ internal sealed partial record LocalFileName(string Folder, string Context, stri
 {
     public const int FingerprintLength = 16;
 
+    private const string LogSuffix = "-wal";
+
     public string Path => System.IO.Path.Combine(Folder, $"{Context}.{Fingerprint}.{Number}.db");
 
     [GeneratedRegex(@"^(?<context>[^.]+)\.(?<fingerprint>[0-9A-F]{16})\.(?<number>[1-9][0-9]{0,8})\.db$")]
@@ -33,10 +35,14 @@ internal sealed partial record LocalFileName(string Folder, string Context, stri
         return new(System.IO.Path.GetDirectoryName(path)!, match.Groups["context"].Value, match.Groups["fingerprint"].Value, number);
     }
 
-    /// <summary>Its write-ahead log goes first, because only the database's own file is found again after a crash.</summary>
+    /// <summary>As <see cref="Parse"/>, but it also takes the path of a file's write-ahead log.</summary>
+    public static LocalFileName? ParseAnyPart(string path) =>
+        Parse(path.EndsWith(LogSuffix, StringComparison.Ordinal) ? path[..^LogSuffix.Length] : path);
+
+    /// <summary>The database's own file goes last, so that the next start finds it if this is interrupted.</summary>
     public void Delete()
     {
-        foreach (var suffix in (string[])["-wal", "-shm", "-journal", ""])
+        foreach (var suffix in (string[])[LogSuffix, "-shm", "-journal", ""])
         {
             File.Delete(Path + suffix);
         }

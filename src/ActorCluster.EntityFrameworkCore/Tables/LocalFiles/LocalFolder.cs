@@ -8,6 +8,7 @@ internal sealed class LocalFolder(Func<string?> choose, IReadOnlyList<string> co
     private const string LockName = "tables.lock";
 
     private readonly Lock _gate = new();
+    private readonly HashSet<string> _caughtUp = [];
     private FileStream? _lock;
     private string? _path;
     private bool _isTemporary;
@@ -37,8 +38,25 @@ internal sealed class LocalFolder(Func<string?> choose, IReadOnlyList<string> co
     public List<LocalFileName> FilesOf(string context) =>
     [
         .. Directory.GetFiles(Claim()).Select(LocalFileName.Parse).OfType<LocalFileName>()
-            .Where(file => file.Context == context || !contexts.Contains(file.Context)),
+            .Where(file => file.Context == context || IsUnknown(file)),
     ];
+
+    /// <summary>Notes that a context's file has caught up.</summary>
+    /// <returns>The files that nothing needs any longer, including those of which a user has left only the write-ahead log.</returns>
+    public List<LocalFileName> NoteCaughtUp(LocalFileName current)
+    {
+        bool haveAllCaughtUp;
+        lock (_gate)
+        {
+            _caughtUp.Add(current.Context);
+            haveAllCaughtUp = _caughtUp.IsSupersetOf(contexts);
+        }
+
+        var files = Directory.GetFiles(Claim()).Select(LocalFileName.ParseAnyPart).OfType<LocalFileName>().Distinct();
+
+        // The file of an unknown context may belong to any one that was renamed.
+        return [.. files.Where(file => file.Context == current.Context ? file != current : haveAllCaughtUp && IsUnknown(file))];
+    }
 
     public void Dispose()
     {
@@ -68,4 +86,6 @@ internal sealed class LocalFolder(Func<string?> choose, IReadOnlyList<string> co
                 cause);
         }
     }
+
+    private bool IsUnknown(LocalFileName file) => !contexts.Contains(file.Context);
 }
