@@ -68,9 +68,10 @@ internal sealed class ErasingRun(ClassProjection projection, ProjectionErasures 
         do
         {
             page = await erasures.ReadAfterAsync(after, cancellation);
-            if (page.LastErasure < after)
+            var isUnknown = after > 0 && page.LastErasure != after && !page.IsContinuation;
+            if (isUnknown)
             {
-                // A restore has taken the log back. The erasures before the position were followed.
+                // A restore may have taken the log back, so new erasures can have lower indexes. Those before the position were followed.
                 fromOffset = Progress.Position;
                 page = await erasures.ReadAfterAsync(0, cancellation);
             }

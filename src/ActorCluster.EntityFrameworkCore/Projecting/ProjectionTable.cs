@@ -105,11 +105,20 @@ internal abstract class ProjectionTable(ProjectionSite site)
             return null;
         }
 
-        var progress = await ReadProgressAsync(cancellation);
-        return await Source.IsRestoredAsync(progress, cancellation)
-            ? $"{await DescribeLostAsync(await Source.FindLastKeptAsync(progress, cancellation), progress.Position, cancellation)}. "
-                + "The rows stay as they are until the restore's pause ends, so copy what you need before you resume"
-            : null;
+        // A rebuild for any one topic of a projection empties the rows of all.
+        IEnumerable<ProjectionTable> parts = Shared is null ? [this] : Shared.OpenParts();
+        foreach (var part in parts)
+        {
+            var progress = await part.ReadProgressAsync(cancellation);
+            if (await part.Source.IsRestoredAsync(progress, cancellation))
+            {
+                var lastKept = await part.Source.FindLastKeptAsync(progress, cancellation);
+                return $"{await part.DescribeLostAsync(lastKept, progress.Position, cancellation)}. "
+                    + "The rows stay as they are until the restore's pause ends, so copy what you need before you resume";
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Whether the rows may hold data of a stream that was erased since, and which only a rebuild removes.</summary>

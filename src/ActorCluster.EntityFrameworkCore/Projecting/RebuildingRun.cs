@@ -48,16 +48,27 @@ internal sealed class RebuildingRun(ClassProjection projection, ProjectionRun in
             return isOwner;
         }
 
-        // Frequent erasures must not restart a long fill for ever, so the projection first catches up.
-        var position = (await projection.ReadProgressAsync(cancellation)).Position;
-        var next = await projection.Source.FindAsync(TopicStart.Offset(position + 1), cancellation);
-        if (next?.Offset <= _noticed!.LastOffset)
+        // Frequent erasures must not restart a long fill for ever, so the projection first catches up. A failing one never would.
+        var isFailing = projection.Local.Runner?.Problem is not null;
+        if (!isFailing && await IsBehindAsync(cancellation))
         {
             return true;
+        }
+
+        // The rows may be the last copy of what a restore has lost. The next takeover waits for the end of its pause.
+        if (await projection.FindHoldAsync(cancellation) is not null)
+        {
+            return false;
         }
 
         await projection.Rebuild.RepeatAsync(cancellation);
         projection.Log.LogInformation("The projection {Name} is being rebuilt after an erasure", projection.Name);
         return false;
+    }
+
+    private async Task<bool> IsBehindAsync(CancellationToken cancellation)
+    {
+        var next = await projection.Source.FindNextAsync(await projection.ReadProgressAsync(cancellation), cancellation);
+        return next?.Offset <= _noticed!.LastOffset;
     }
 }
