@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Tables.LocalFiles;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -8,10 +9,11 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
-/// <summary>Writes many rows with one statement, in SQLite or PostgreSQL. That is several times cheaper than <c>SaveChanges</c>.</summary>
+/// <summary>Writes many rows with plain SQL, in SQLite or PostgreSQL. That is several times cheaper than <c>SaveChanges</c>.</summary>
 internal sealed class RowSql
 {
     private readonly List<RowColumn> _columns;
+    private readonly bool _isLocal;
     private readonly int _rowsPerStatement;
     private readonly string _insert;
     private readonly string _replace;
@@ -23,14 +25,14 @@ internal sealed class RowSql
         var key = entity.FindPrimaryKey()!.Properties.Select(part => part.Name).ToList();
         var changing = columns.FindAll(column => !key.Contains(column.Property) && column.Property != AggregateModel.KeyHash);
         _columns = columns;
+        _isLocal = LocalFile.Of(db) is not null;
         _rowsPerStatement = RowsPerStatement(db, columns.Count);
         _parameters = [.. Enumerable.Range(0, _rowsPerStatement * columns.Count).Select(index => $"@p{index}")];
-        _insert = $"INSERT INTO {RawSql.Escape(sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema()))} AS old_row "
+        _insert = $"INSERT INTO {sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema())} AS old_row "
             + $"({string.Join(", ", columns.Select(column => Named(column.Property)))}) VALUES ";
         _replace = $" ON CONFLICT ({string.Join(", ", key.Select(Named))}) DO UPDATE SET {string.Join(", ", changing.Select(Assignment))}";
 
-        string Named(string property) =>
-            RawSql.Escape(sql.DelimitIdentifier(columns.Find(column => column.Property == property)!.Name));
+        string Named(string property) => sql.DelimitIdentifier(columns.Find(column => column.Property == property)!.Name);
 
         // A collation may take two keys for equal. The version then becomes null, and the database refuses the row.
         string Assignment(RowColumn column)
@@ -51,7 +53,39 @@ internal sealed class RowSql
     public static int RowsPerStatement(DbContext db, int columns) => Math.Max(1, (Providers.IsSqlite(db) ? 128 : 1024) / columns);
 
     /// <summary>Without <paramref name="replaces"/>, a stream that has a row already makes the statement fail.</summary>
-    public async Task WriteAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
+    public Task WriteAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation) =>
+        _isLocal ? WriteEachAsync(db, rows, replaces, cancellation) : WriteTogetherAsync(db, rows, replaces, cancellation);
+
+    /// <summary>The application's own code in a save may change or audit the rows.</summary>
+    private static bool HasSaveHooks(DbContext db)
+    {
+        var interceptors = db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
+        return interceptors.Any(each => each is ISaveChangesInterceptor && each.GetType().Assembly != typeof(RowSql).Assembly)
+            || db.GetType().GetMethods().Any(each => each.Name == nameof(db.SaveChangesAsync) && each.DeclaringType != typeof(DbContext));
+    }
+
+    /// <summary>
+    /// A local file has no round trips to save, so one prepared statement for all rows is the cheapest. EF Core would prepare it for each
+    /// row again. An application's own database keeps EF Core's commands, which its interceptors may need to see.
+    /// </summary>
+    private async Task WriteEachAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
+    {
+        await using var command = db.Database.GetDbConnection().CreateCommand();
+        command.Transaction = db.Database.CurrentTransaction!.GetDbTransaction();
+        command.CommandText = $"{_insert}({string.Join(", ", _parameters[.._columns.Count])}){(replaces ? _replace : "")}";
+        foreach (var row in rows)
+        {
+            command.Parameters.Clear();
+            foreach (var (index, column) in _columns.Index())
+            {
+                command.Parameters.Add(column.Mapping.CreateParameter(command, _parameters[index], column.Read(row), nullable: true));
+            }
+
+            await command.ExecuteNonQueryAsync(cancellation);
+        }
+    }
+
+    private async Task WriteTogetherAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
     {
         await using var factory = db.Database.GetDbConnection().CreateCommand();
         var prefix = WriteSession.PrefixFor(db);
@@ -69,16 +103,8 @@ internal sealed class RowSql
             }
 
             text.Append(replaces ? _replace : "");
-            await db.Database.ExecuteSqlRawAsync(text.ToString(), values, cancellation);
+            await db.Database.ExecuteSqlRawAsync(RawSql.Escape(text.ToString()), values, cancellation);
             prefix = "";
         }
-    }
-
-    /// <summary>The application's own code in a save may change or audit the rows.</summary>
-    private static bool HasSaveHooks(DbContext db)
-    {
-        var interceptors = db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
-        return interceptors.Any(each => each is ISaveChangesInterceptor && each.GetType().Assembly != typeof(RowSql).Assembly)
-            || db.GetType().GetMethods().Any(each => each.Name == nameof(db.SaveChangesAsync) && each.DeclaringType != typeof(DbContext));
     }
 }
