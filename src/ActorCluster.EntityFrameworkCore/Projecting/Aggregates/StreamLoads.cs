@@ -38,7 +38,9 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
             return new([], Offset: 0);
         }
 
-        var isCached = mayShareStates && events is not null;
+        // A long backlog needs each stream only once, and would displace the streams of commands from the cache.
+        var isBacklog = events is [.., var last] && _foldsAfter - last.Offset > table.MaxBatchEvents;
+        var isCached = mayShareStates && events is not null && !isBacklog;
         if (isCached && events![0].Offset > _foldsAfter && _loads.TryFold(keys, events) is { } folded)
         {
             return WithoutDeleted(folded);
