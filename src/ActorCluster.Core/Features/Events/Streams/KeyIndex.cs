@@ -143,8 +143,7 @@ internal sealed class KeyIndex(Topic topic)
     /// <summary>The events from one version through another, forwards or backwards. Any thread may read frozen rows and logs.</summary>
     public IEnumerable<VersionedEvent> Read(IStoreReader rows, EventLog log, string key, long lowest, long highest, bool isBackwards)
     {
-        var (from, to) = (KeyOf(key).Number(lowest).Span.ToArray(), KeyOf(key).Number(highest + 1).Span.ToArray());
-        foreach (var row in lowest <= highest ? rows.Rows(EventTables.Entries, from, to, isBackwards) : [])
+        foreach (var row in EntriesOf(rows, key, lowest, highest, isBackwards))
         {
             var reader = new CompactReader(row.Value);
             var (version, offset) = (new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number(), reader.Number());
@@ -340,4 +339,21 @@ internal sealed class KeyIndex(Topic topic)
     private StoreKey HashOf(string key) => new StoreKey().Text(topic.Name).Number((long)GroupMembers.HashOf(key));
 
     private StoreKey KeyOf(string key) => new StoreKey().Text(topic.Name).Text(key);
+
+    private IEnumerable<StoreRow> EntriesOf(IStoreReader rows, string key, long lowest, long highest, bool isBackwards)
+    {
+        if (lowest > highest)
+        {
+            return [];
+        }
+
+        var from = KeyOf(key).Number(lowest).Span.ToArray();
+        if (lowest < highest)
+        {
+            return rows.Rows(EventTables.Entries, from, KeyOf(key).Number(highest + 1).Span.ToArray(), isBackwards);
+        }
+
+        // A scan seeks in every level of the store, whereas the filters of most levels answer a lookup.
+        return rows.Get(EventTables.Entries, from) is { } only ? [new(from, only)] : [];
+    }
 }
