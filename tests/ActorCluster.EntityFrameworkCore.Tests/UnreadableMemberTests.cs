@@ -25,6 +25,7 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     [Theory]
     [InlineData(typeof(Shipping), "", "add [JsonDerivedType]")]
     [InlineData(typeof(IPolicy), "", "add [JsonDerivedType]")]
+    [InlineData(typeof(Discount), "", "with a name for each subclass")]
     [InlineData(typeof(Leg?[]), "[].Shipping", "add [JsonDerivedType]")]
     [InlineData(typeof(IReadOnlySet<Shipping>), "[]", "add [JsonDerivedType]")]
     [InlineData(typeof(Payment), ".Policy", "add [JsonDerivedType]")]
@@ -52,6 +53,7 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     [InlineData(typeof(Dictionary<string, object>))]
     [InlineData(typeof((int, Uri, byte[], JsonElement, JsonNode, Version, Int128)))]
     [InlineData(typeof(Dictionary<string, JsonObject>))]
+    [InlineData(typeof(Dictionary<string, JsonValue>))]
     [InlineData(typeof(Folder))]
     public void A_readable_type_is_accepted(Type type) => Assert.Null(UnreadableParts.Find(type, ValueSerializer.Default));
 
@@ -105,6 +107,11 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     internal abstract record Payment;
 
     internal sealed record Card(IPolicy Policy) : Payment;
+
+    [JsonDerivedType(typeof(Voucher))]
+    internal abstract record Discount;
+
+    internal sealed record Voucher : Discount;
 
     [JsonConverter(typeof(ColourConverter))]
     internal sealed record Colour(string Name);

@@ -41,9 +41,9 @@ internal sealed class UnreadableParts
             JsonSerializer.Deserialize(contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", contract);
             return false;
         }
-        catch (JsonException)
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
-            // A number or a time is supported, but is no list.
+            // A number, a time or a JsonValue is supported, but is no list.
             return false;
         }
         catch (NotSupportedException)
@@ -74,6 +74,12 @@ internal sealed class UnreadableParts
     private ValueLoss? FindInObject(JsonTypeInfo contract)
     {
         var name = contract.Type.Name;
+        var namesSubclass = contract.PolymorphismOptions?.DerivedTypes.Any(subclass => subclass.TypeDiscriminator is not null) == true;
+        if (contract.Type.IsAbstract && !namesSubclass && contract is { CreateObject: null, TypeClassifier: null })
+        {
+            return new("", $"{name} cannot be read: add [JsonDerivedType] with a name for each subclass, or a JSON converter");
+        }
+
         if (ValueContracts.ConstructionProblem(contract) is { } problem)
         {
             // The application cannot put an attribute on a type of the framework.
