@@ -93,6 +93,10 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     public Task A_null_inside_a_typed_ID_parks_its_stream() => AssertRefusedAsync(new Sku(null!), "holds a Sku whose Code is null");
 
     [Fact]
+    public Task A_typed_ID_that_the_database_would_cut_parks_its_stream() =>
+        AssertRefusedAsync(new Sku("a\0".PadRight(513, 'x')), IsPostgres ? "0x00" : "U+0000");
+
+    [Fact]
     public Task A_getter_that_changes_its_fields_value_parks_the_stream() =>
         AssertRefusedAsync(new Doubled(2), "Doubled.Total returns another value than its field _total");
 

@@ -72,6 +72,20 @@ public sealed class LocalColumnTests(SharedNode node) : LocalFileTest(node)
         Assert.Equal(longest, Assert.Single(await app.ReadAsync()).Email);
     }
 
+    [Fact]
+    public async Task A_projection_stops_at_a_long_string_with_a_null_character()
+    {
+        using var scope = (await JoinAsync(0)).Enter();
+        await Club.AppendAsync("a\0".PadRight(513, 'x'), new Joined("a"));
+
+        var app = await Club.StartLocalAsync<Old>();
+
+        await app.Instance.WaitUntilUnreadyAsync("U+0000");
+        var parked = await Assert.ThrowsAsync<ActorClusterException>(() => app.WaitAsync());
+        Assert.Equal(ErrorCodes.Conflict, parked.Code);
+        Assert.Empty(await app.ReadAsync());
+    }
+
     internal sealed record Sample(
         string Id, string? Text, byte[]? Data, decimal? Amount, Guid? Token, DayOfWeek? Day, DateTimeOffset? At, Address? Address,
         List<Line>? Lines, Dictionary<string, int>? Counts)

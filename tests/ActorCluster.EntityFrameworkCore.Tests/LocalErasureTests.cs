@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Xunit;
 using static ActorCluster.Tests.EntityFrameworkCore.Members;
@@ -55,9 +56,30 @@ public sealed class LocalErasureTests(SharedNode node) : LocalFileTest(node)
         await Log.WaitForAsync("'both:members' of LocalDb`1 waits");
         await using var db = app.NewContext<LocalDb<Old>>();
         Assert.Equal("lost", (await db.Set<Tally>().SingleAsync()).Id);
+    }
 
-        Task<Instance> StartBothAsync() =>
-            StartLocalAsync<LocalDb<Old>>(Club.Space, services => services.AddDbProjection<LocalDb<Old>, Both>("both"));
+    [Fact]
+    public async Task An_erasure_does_not_empty_a_running_projection_while_its_other_topic_is_held()
+    {
+        using var scope = (await JoinAsync(2)).Enter();
+        await Cluster.Topics.PublishAsync("lost", new Visited());
+        var app = await StartBothAsync();
+        await app.WaitUntilReadyAsync();
+        await Cluster.Spaces.PauseAsync(Club.Space);
+
+        // As after a restore that has lost a later visit, but has not ended the other topic's subscription.
+        await using (var connection = new SqliteConnection($"Data Source={Assert.Single(Files)};Pooling=false"))
+        {
+            await connection.OpenAsync();
+            await using var command = connection.CreateCommand();
+            command.CommandText = "UPDATE ActorClusterProjections SET Position = 2 WHERE Name = 'both:visits'";
+            await command.ExecuteNonQueryAsync();
+        }
+
+        await Log.WaitForAsync("'both:visits' of LocalDb`1 waits");
+        await Club.EraseAsync("0");
+
+        await Log.WaitForAsync("'both:members' of LocalDb`1 waits");
     }
 
     [Fact]
@@ -92,6 +114,9 @@ public sealed class LocalErasureTests(SharedNode node) : LocalFileTest(node)
             await Club.EraseAsync(key);
         }
     }
+
+    private Task<Instance> StartBothAsync() =>
+        StartLocalAsync<LocalDb<Old>>(Club.Space, services => services.AddDbProjection<LocalDb<Old>, Both>("both"));
 
     [Topic("visits")]
     private sealed record Visited;

@@ -32,6 +32,10 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     [InlineData(typeof(Dictionary<Article, int>), "", "Article cannot be a dictionary's key")]
     [InlineData(typeof(ReadOnlyDictionary<Article, int>), "", "Article cannot be a dictionary's key")]
     [InlineData(typeof(Dictionary<Colour, int>), "", "Colour cannot be a dictionary's key")]
+    [InlineData(typeof(Dictionary<byte[], int>), "", "cannot be a dictionary's key")]
+    [InlineData(typeof(Dictionary<Type, int>), "", "cannot be a dictionary's key")]
+    [InlineData(typeof(List<Gift>), "[]", "cannot tell the cases of Gift apart")]
+    [InlineData(typeof(Waypoint), ".Shipping", "add [JsonDerivedType]")]
     [InlineData(typeof(FrozenSet<string>), "", "choose another type")]
     [InlineData(typeof(FrozenDictionary<string, int>), "", "choose another type")]
     [InlineData(typeof(int[,]), "", "choose another type")]
@@ -54,6 +58,8 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     [InlineData(typeof((int, Uri, byte[], JsonElement, JsonNode, Version, Int128)))]
     [InlineData(typeof(Dictionary<string, JsonObject>))]
     [InlineData(typeof(Dictionary<string, JsonValue>))]
+    [InlineData(typeof(Dictionary<string, Reward>))]
+    [InlineData(typeof((Dictionary<Uri, int>, Dictionary<bool, int>, Dictionary<char, int>, Dictionary<DateTime, int>)))]
     [InlineData(typeof(Folder))]
     public void A_readable_type_is_accepted(Type type) => Assert.Null(UnreadableParts.Find(type, ValueSerializer.Default));
 
@@ -98,6 +104,12 @@ public sealed class UnreadableMemberTests(SharedNode node) : DatabaseTest(node)
     internal readonly record struct Article(string Code);
 
     internal readonly record struct Leg(int Number, Shipping Shipping);
+
+    internal union Gift(Voucher, Article);
+
+    internal union Reward(Voucher, bool);
+
+    internal union Waypoint(Leg, bool);
 
     internal abstract record Shipping;
 

@@ -233,7 +233,9 @@ internal sealed class ClassProjection(ProjectionSite site, ProjectionCode code, 
         }
         catch (Exception cause) when (!cancellation.IsCancellationRequested)
         {
-            throw new InvalidOperationException($"offset {received.Offset} of topic '{Topic}' cannot be applied: {cause.Message}", cause);
+            // The message of a failed save only refers to its inner exception.
+            var reason = cause is DbUpdateException { InnerException: { } inner } ? inner.Message : cause.Message;
+            throw new InvalidOperationException($"offset {received.Offset} of topic '{Topic}' cannot be applied: {reason}", cause);
         }
     }
 

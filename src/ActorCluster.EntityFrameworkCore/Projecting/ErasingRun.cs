@@ -68,8 +68,8 @@ internal sealed class ErasingRun(ClassProjection projection, ProjectionErasures 
         do
         {
             page = await erasures.ReadAfterAsync(after, cancellation);
-            var isUnknown = after > 0 && page.LastErasure != after && !page.IsContinuation;
-            if (isUnknown)
+            var feedLacksFollowedErasure = after > 0 && page.LastErasure != after && !page.IsContinuation;
+            if (feedLacksFollowedErasure)
             {
                 // A restore may have taken the log back, so new erasures can have lower indexes. Those before the position were followed.
                 fromOffset = Progress.Position;

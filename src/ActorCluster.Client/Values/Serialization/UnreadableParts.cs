@@ -34,16 +34,16 @@ internal sealed class UnreadableParts
     private static bool IsOfSerializer(JsonConverter converter) => converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
     /// <summary>The serializer cannot create a <c>FrozenSet</c> or a <c>Type</c>, for example, and only an attempt tells that.</summary>
-    private static bool IsUnsupported(JsonTypeInfo contract)
+    private static bool IsUnsupported(JsonTypeInfo contract, string sample)
     {
         try
         {
-            JsonSerializer.Deserialize(contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", contract);
+            JsonSerializer.Deserialize(sample, contract);
             return false;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
-            // A number, a time or a JsonValue is supported, but is no list.
+            // The type is supported, but the sample does not fit it.
             return false;
         }
         catch (NotSupportedException)
@@ -66,9 +66,26 @@ internal sealed class UnreadableParts
             return null;
         }
 
-        return contract.Kind == JsonTypeInfoKind.Object || contract.PolymorphismOptions is not null
-            ? FindInObject(contract)
-            : FindInItems(contract);
+        return contract switch
+        {
+            { Kind: JsonTypeInfoKind.Union } => FindInUnion(contract),
+            { Kind: JsonTypeInfoKind.Object } or { PolymorphismOptions: not null } => FindInObject(contract),
+            _ => FindInItems(contract),
+        };
+    }
+
+    /// <summary>Without a classifier, the reader chooses a case by the kind of its JSON alone, such as an object or an array.</summary>
+    private ValueLoss? FindInUnion(JsonTypeInfo contract)
+    {
+        var kinds = contract.UnionCases.Select(each => _options.GetTypeInfo(each.CaseType).Kind).ToList();
+        var objects = kinds.Count(kind => kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary);
+        var arrays = kinds.Count(kind => kind is JsonTypeInfoKind.Enumerable);
+        if (contract.TypeClassifier is null && (objects > 1 || arrays > 1))
+        {
+            return new("", $"JSON cannot tell the cases of {contract.Type.Name} apart: give the union a type classifier or a converter");
+        }
+
+        return contract.UnionCases.Select(each => FindIn(each.CaseType)).FirstOrDefault(loss => loss is not null);
     }
 
     private ValueLoss? FindInObject(JsonTypeInfo contract)
@@ -95,7 +112,8 @@ internal sealed class UnreadableParts
 
     private ValueLoss? FindInItems(JsonTypeInfo contract)
     {
-        if (IsOfSerializer(contract.Converter) && IsUnsupported(contract))
+        var empty = contract.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]";
+        if (IsOfSerializer(contract.Converter) && IsUnsupported(contract, empty))
         {
             return new("", $"{contract.Type.Name} cannot be read: choose another type, or give it a JSON converter");
         }
@@ -120,8 +138,14 @@ internal sealed class UnreadableParts
             return false;
         }
 
+        if (IsOfSerializer(contract.Converter))
+        {
+            var dictionary = _options.GetTypeInfo(typeof(Dictionary<,>).MakeGenericType(key, typeof(bool)));
+            return !IsUnsupported(dictionary, """{"0":true}""");
+        }
+
         var reader = contract.Converter.GetType().GetMethod(nameof(JsonConverter<>.ReadAsPropertyName))!;
         var readsNames = reader.DeclaringType != reader.GetBaseDefinition().DeclaringType;
-        return readsNames || IsOfSerializer(contract.Converter) || TypeFields.IsOfFramework(key);
+        return readsNames || TypeFields.IsOfFramework(key);
     }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Tables.LocalFiles;
@@ -54,7 +55,7 @@ internal sealed class RowSql
 
     /// <summary>Without <paramref name="replaces"/>, a stream that has a row already makes the statement fail.</summary>
     public Task WriteAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation) =>
-        _isLocal ? WriteEachAsync(db, rows, replaces, cancellation) : WriteTogetherAsync(db, rows, replaces, cancellation);
+        _isLocal ? WritePreparedAsync(db, rows, replaces, cancellation) : WriteTogetherAsync(db, rows, replaces, cancellation);
 
     /// <summary>The application's own code in a save may change or audit the rows.</summary>
     private static bool HasSaveHooks(DbContext db)
@@ -64,21 +65,30 @@ internal sealed class RowSql
             || db.GetType().GetMethods().Any(each => each.Name == nameof(db.SaveChangesAsync) && each.DeclaringType != typeof(DbContext));
     }
 
+    private static DbParameter ParameterOf(DbCommand command, string name, RowColumn column, StreamRow row)
+    {
+        var parameter = column.Mapping.CreateParameter(command, name, column.Read(row), nullable: true);
+        SqliteStrings.RequireWhole(parameter);
+        return parameter;
+    }
+
     /// <summary>
     /// A local file has no round trips to save, so one prepared statement for all rows is the cheapest. EF Core would prepare it for each
     /// row again. An application's own database keeps EF Core's commands, which its interceptors may need to see.
     /// </summary>
-    private async Task WriteEachAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
+    private async Task WritePreparedAsync(DbContext db, List<StreamRow> rows, bool replaces, CancellationToken cancellation)
     {
         await using var command = db.Database.GetDbConnection().CreateCommand();
         command.Transaction = db.Database.CurrentTransaction!.GetDbTransaction();
-        command.CommandText = $"{_insert}({string.Join(", ", _parameters[.._columns.Count])}){(replaces ? _replace : "")}";
+        var names = string.Join(", ", _parameters[.._columns.Count]);
+        var onConflict = replaces ? _replace : "";
+        command.CommandText = $"{_insert}({names}){onConflict}";
         foreach (var row in rows)
         {
             command.Parameters.Clear();
             foreach (var (index, column) in _columns.Index())
             {
-                command.Parameters.Add(column.Mapping.CreateParameter(command, _parameters[index], column.Read(row), nullable: true));
+                command.Parameters.Add(ParameterOf(command, _parameters[index], column, row));
             }
 
             await command.ExecuteNonQueryAsync(cancellation);
@@ -98,7 +108,7 @@ internal sealed class RowSql
                 text.Append(values.Count == 0 ? "(" : ", (").AppendJoin(", ", _parameters.AsSpan(values.Count, _columns.Count)).Append(')');
                 foreach (var column in _columns)
                 {
-                    values.Add(column.Mapping.CreateParameter(factory, _parameters[values.Count], column.Read(row), nullable: true));
+                    values.Add(ParameterOf(factory, _parameters[values.Count], column, row));
                 }
             }
 

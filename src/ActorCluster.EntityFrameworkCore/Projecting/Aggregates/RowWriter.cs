@@ -1,18 +1,21 @@
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Writes the rows of some streams, in the caller's transaction.</summary>
-internal sealed class RowWriter<T>(StateGuard guard, RowSql? sql)
+internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
     where T : class
 {
     private const string Savepoint = "actorcluster_rows";
 
+    private readonly StateGuard _guard = new(entity);
+
     /// <summary>Whether the rows pass through <c>SaveChanges</c>, and so through the application's code.</summary>
     public bool UsesSaveChanges => sql is null;
 
-    public static RowWriter<T> For(DbContext db) => new(StateGuard.For<T>(db), RowSql.TryCreate(db, db.TypeOf<T>()));
+    public static RowWriter<T> For(DbContext db) => new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()));
 
     /// <summary>Writes all rows, or throws.</summary>
     public async Task WriteAsync(DbContext db, List<StreamRow> rows, CancellationToken cancellation)
@@ -77,7 +80,7 @@ internal sealed class RowWriter<T>(StateGuard guard, RowSql? sql)
             return Task.CompletedTask;
         }
 
-        rows.ForEach(row => guard.Require(row.State!));
+        rows.ForEach(row => _guard.Require(row.State!));
         return sql?.WriteAsync(db, rows, replaces, cancellation) ?? new AggregateRows<T>(db).InsertBySaveAsync(rows, cancellation);
     }
 }

@@ -1,22 +1,17 @@
 using System.Collections;
 using System.Reflection;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
-using ActorCluster.EntityFrameworkCore.Tables;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>Refuses a state that a query would not return as it is.</summary>
-internal sealed class StateGuard(IEntityType root, bool isSqlite)
+internal sealed class StateGuard(IEntityType root)
 {
     private readonly Dictionary<Type, Shape> _shapes = root.GetDerivedTypesInclusive().ToDictionary(type => type.ClrType, ShapeOf);
 
     private readonly Dictionary<IReadOnlyTypeBase, MemberGuard> _members =
-        AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type, isSqlite));
-
-    public static StateGuard For<T>(DbContext db)
-        where T : class => new(db.TypeOf<T>(), Providers.IsSqlite(db));
+        AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type));
 
     /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
     public void Require(object state)

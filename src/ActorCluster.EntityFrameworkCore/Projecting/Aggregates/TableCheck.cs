@@ -53,7 +53,7 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
 
         var usesSaveChanges = await table.Database.UseAsync(async db =>
         {
-            _guard = StateGuard.For<T>(db);
+            _guard = new(db.TypeOf<T>());
             await _comparison.SkipUnmigratedAsync(db, run.Cancellation);
             return RowWriter<T>.For(db).UsesSaveChanges;
         });
@@ -81,7 +81,7 @@ internal sealed class TableCheck<T>(AggregateTable<T> table, CheckRun run, strin
     /// <summary>A local file belongs to its running instance, so only the states can be checked.</summary>
     private async Task CheckStatesAsync()
     {
-        table.Database.Validate(db => _guard = StateGuard.For<T>(db));
+        table.Database.Validate(db => _guard = new(db.TypeOf<T>()));
         await _streams.RunAsync(loaded =>
         {
             RowsOf(loaded).FindAll(row => row.State is not null).ForEach(RequireStorable);

@@ -1,9 +1,7 @@
 using System.Collections;
 using System.Reflection;
-using System.Text;
 using ActorCluster.Client.Aggregates.Ids;
 using ActorCluster.Client.Values.Serialization;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
@@ -14,24 +12,12 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 /// </summary>
 internal sealed class MemberGuard
 {
-    /// <summary>SQLite's driver ends a longer string at its first U+0000, without an error.</summary>
-    private const int MaxBytesWithNull = 512;
-
-    private readonly List<IReadOnlyProperty> _sqliteStrings = [];
     private readonly List<(PropertyInfo Shown, FieldInfo Field)> _getters = [];
     private readonly List<(IReadOnlyProperty Column, WrappedId Id, bool HasOwnGetter)> _ids = [];
 
     /// <param name="type">An entity or a complex type of an aggregate's table.</param>
-    /// <param name="isSqlite">Whether the table is in SQLite.</param>
-    public MemberGuard(IReadOnlyTypeBase type, bool isSqlite)
+    public MemberGuard(IReadOnlyTypeBase type)
     {
-        // JSON escapes U+0000.
-        if (isSqlite && !type.IsMappedToJson())
-        {
-            var strings = type.GetProperties().Where(each => each.FieldInfo?.FieldType == typeof(string));
-            _sqliteStrings.AddRange(strings.Where(each => !ColumnTypes.IsConverted(each)));
-        }
-
         foreach (var member in type.GetMembers().Where(each => each.FieldInfo is not null))
         {
             if ((member.PropertyInfo ?? BackingLists.PropertyOf(member)) is { } shown && HasOwnGetter(shown))
@@ -50,11 +36,6 @@ internal sealed class MemberGuard
     /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
     public void Require(object owner)
     {
-        foreach (var column in _sqliteStrings)
-        {
-            RequireWhole(column, owner);
-        }
-
         foreach (var (shown, field) in _getters)
         {
             RequireSame(shown, field, owner);
@@ -82,15 +63,6 @@ internal sealed class MemberGuard
     }
 
     private static bool HasOwnGetter(PropertyInfo property) => property.GetMethod is { } getter && !TypeFields.IsGenerated(getter);
-
-    private static void RequireWhole(IReadOnlyProperty column, object owner)
-    {
-        if (column.FieldInfo!.GetValue(owner) is string text && text.Contains('\0') && Encoding.UTF8.GetByteCount(text) > MaxBytesWithNull)
-        {
-            throw new InvalidOperationException(
-                $"{column.Name} has the character U+0000 in a string of over {MaxBytesWithNull} bytes, which SQLite would cut there");
-        }
-    }
 
     private static void RequireSame(PropertyInfo shown, FieldInfo field, object owner)
     {

@@ -19,7 +19,7 @@ internal sealed class TableServices : IDbContextOptionsExtension
         if (options.Options.FindExtension<TableServices>() is null)
         {
             ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new TableServices());
-            QueryGuard.AddTo(options.AddInterceptors(RowWrites.Guard));
+            QueryGuard.AddTo(options.AddInterceptors(RowWrites.Guard, SqliteStrings.Guard));
         }
     }
 
