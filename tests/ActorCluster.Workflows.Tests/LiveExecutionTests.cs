@@ -19,6 +19,7 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Tests.Workflows.Package;
 
 /// <summary>Each workflow first gets a result that makes its history long, and takes steps until its code stays live.</summary>
+[Collection(nameof(ActivityListener))] // A listener decides the sampling for the whole process.
 public sealed class LiveExecutionTests : Deployments
 {
     private const int LongResultLength = 70_000;

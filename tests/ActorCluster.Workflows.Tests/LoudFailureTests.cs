@@ -9,6 +9,7 @@ using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
+[Collection(nameof(ActivityListener))] // A listener decides the sampling for the whole process.
 public sealed class LoudFailureTests : ServiceDeployments
 {
     [Theory]

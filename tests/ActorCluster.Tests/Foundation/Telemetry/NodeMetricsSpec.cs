@@ -86,8 +86,10 @@ public sealed partial class NodeMetricsSpec
         var node = await cluster.LeaderAsync();
         await using var listener = await ClientListener.StartAsync(node);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        // The gauge also counts the commands that a new leader sends itself.
+        await Eventually.HoldsAsync("no command is in flight", async () => (await ScrapeAsync())[Series(node, "commands_waiting")] == 0);
         var before = await ScrapeAsync();
-        Assert.Equal(0, before[Series(node, "commands_waiting")]);
 
         await PublishAsync(node, "orders", 3);
         await node.Topics.FetchAsync("orders", "billing", "a", 2, LocalCluster.Patience);
