@@ -97,6 +97,14 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
         AssertRefusedAsync(new Sku("a\0".PadRight(513, 'x')), IsPostgres ? "0x00" : "U+0000");
 
     [Fact]
+    public async Task A_string_that_the_database_would_cut_also_parks_a_stream_that_passes_through_SaveChanges()
+    {
+        var storing = StoreAsync("a\0".PadRight(513, 'x'), boxes => boxes.Property<int>("AddedColumn"));
+
+        Assert.Contains(IsPostgres ? "0x00" : "U+0000", (await Assert.ThrowsAsync<ActorClusterException>(() => storing)).Message);
+    }
+
+    [Fact]
     public Task A_getter_that_changes_its_fields_value_parks_the_stream() =>
         AssertRefusedAsync(new Doubled(2), "Doubled.Total returns another value than its field _total");
 
@@ -239,11 +247,15 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
         return stored.State!;
     }
 
-    private async Task<ModelDb> StoreAsync<T>(T value)
+    private async Task<ModelDb> StoreAsync<T>(T value, Action<EntityTypeBuilder<Box<T>>>? configure = null)
     {
         var number = Interlocked.Increment(ref s_boxes);
         s_boxed[number] = value;
-        var app = await StartWithAsync(model => model.AggregateTable<Box<T>>().ToTable("Boxes"));
+        var app = await StartWithAsync(model =>
+        {
+            var boxes = model.AggregateTable<Box<T>>().ToTable("Boxes");
+            configure?.Invoke(boxes);
+        });
         using var scope = SpaceScope.Enter(Space);
         await FillAsync<Box<T>>(app, number);
         return app.NewContext<ModelDb>();

@@ -86,6 +86,28 @@ public sealed class LocalColumnTests(SharedNode node) : LocalFileTest(node)
         Assert.Empty(await app.ReadAsync());
     }
 
+    [Fact]
+    public async Task A_projections_bulk_update_refuses_such_a_string_too()
+    {
+        using var scope = (await JoinAsync(1)).Enter();
+
+        var app = await Club.StartLocalAsync<Old>(services => services.AddSingleton<Tallying>(new Renaming()));
+
+        await app.Instance.WaitUntilUnreadyAsync("U+0000");
+    }
+
+    [Fact]
+    public async Task The_applications_own_write_of_such_a_string_to_its_own_database_is_not_refused()
+    {
+        await JoinAsync(0);
+        var app = await Club.StartAsync<Old>();
+        await using var db = app.NewContext();
+        await db.Database.ExecuteSqlAsync($"CREATE TABLE Notes (Text)");
+        var text = "a\0".PadRight(513, 'x');
+
+        Assert.Equal(1, await db.Database.ExecuteSqlAsync($"INSERT INTO Notes VALUES ({text})"));
+    }
+
     internal sealed record Sample(
         string Id, string? Text, byte[]? Data, decimal? Amount, Guid? Token, DayOfWeek? Day, DateTimeOffset? At, Address? Address,
         List<Line>? Lines, Dictionary<string, int>? Counts)
@@ -101,5 +123,14 @@ public sealed class LocalColumnTests(SharedNode node) : LocalFileTest(node)
         };
 
         public Sample Apply(Filled filled) => Create(filled) with { Id = Id };
+    }
+
+    private sealed class Renaming : Tallying
+    {
+        public override Task ApplyAsync(DbContext db, Event received, CancellationToken cancellationToken)
+        {
+            var name = "a\0".PadRight(513, 'x');
+            return db.Set<Tally>().ExecuteUpdateAsync(set => set.SetProperty(tally => tally.Id, name), cancellationToken);
+        }
     }
 }

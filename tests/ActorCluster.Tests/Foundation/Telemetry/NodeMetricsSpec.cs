@@ -87,7 +87,7 @@ public sealed partial class NodeMetricsSpec
         await using var listener = await ClientListener.StartAsync(node);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
-        // The gauge also counts the commands that a new leader sends itself.
+        // In a new cluster, the gauge also counts the command with which FormatGate records the log format.
         await Eventually.HoldsAsync("no command is in flight", async () => (await ScrapeAsync())[Series(node, "commands_waiting")] == 0);
         var before = await ScrapeAsync();
 
